@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
-import org.hatask.internal.durable.CleanupBlocker;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -39,13 +39,12 @@ class CancellationBesideOldTransactionTest {
         TaskStore haTaskStore() {
             TaskStore store = mock(
                     TaskStore.class,
-                    withSettings()
-                            .extraInterfaces(CleanupBlocker.Check.class)
-                            .defaultAnswer(AdditionalAnswers.delegatesTo(StoreInternals.newStore())));
+                    withSettings().defaultAnswer(AdditionalAnswers.delegatesTo(StoreInternals.newStore())));
             doReturn(new CleanupBlocker("a report", Duration.ofHours(1), 1_000_000))
-                    .when((CleanupBlocker.Check) store)
+                    .when(store)
                     .checkCleanup();
             doReturn(List.of()).when(store).heldBy(any());
+            doReturn(store).when(store).reserved();
             return store;
         }
     }

@@ -92,6 +92,9 @@ class DurableStopTest {
         TaskStore store() {
             return (TaskStore) Proxy.newProxyInstance(
                     TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("reserved")) {
+                            return proxy;
+                        }
                         boolean claim = method.getName().equals("claim");
                         if (claim) {
                             pass(Moment.BEFORE_THE_DATABASE_HEARS_OF_IT);

@@ -86,7 +86,7 @@ final class StoreInternals {
     private static Operation operationOf(String storeMethod) {
         return switch (storeMethod) {
             case "claim" -> Operation.CLAIM;
-            case "replace" -> Operation.CHANGE_TASK;
+            case "change", "succeed" -> Operation.CHANGE_TASK;
             case "changeBatch" -> Operation.CHANGE_BATCH;
             case "renew" -> Operation.RENEW_LEASE;
             case "summaries" -> Operation.POLL_RESULTS;

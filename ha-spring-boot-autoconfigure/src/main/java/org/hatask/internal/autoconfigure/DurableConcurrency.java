@@ -3,7 +3,6 @@ package org.hatask.internal.autoconfigure;
 import java.util.Comparator;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,7 +98,7 @@ final class DurableConcurrency {
                             .toList());
             ObjectProvider<DataSource> dataSources = beans.getBeanProvider(DataSource.class);
             boolean storeReservesConnections =
-                    beans.getBeanProvider(TaskStore.class).getIfAvailable() instanceof ReservedConnections;
+                    beans.getBeanProvider(TaskStore.class).getIfAvailable() != null;
             DataSource primary = dataSources.getIfUnique();
             return (primary != null ? Stream.of(primary) : dataSources.stream())
                     .map(dataSource -> of(metadata.getDataSourcePoolMetadata(dataSource), storeReservesConnections))

@@ -4,11 +4,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
@@ -52,7 +50,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private TaskStore wrap(TaskStore store) {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(),
-                new Class<?>[] {TaskStore.class, ReservedConnections.class},
+                new Class<?>[] {TaskStore.class},
                 (proxy, method, arguments) -> invoke(store, method, arguments));
     }
 
@@ -72,8 +70,8 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     private @Nullable Object invoke(Object store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
-        if (method.getDeclaringClass() == ReservedConnections.class) {
-            return wrap(((ReservedConnections) store).reserved());
+        if (method.getName().equals("reserved")) {
+            return wrap(((TaskStore) store).reserved());
         }
         if (method.getName().equals("schedules")) {
             ScheduleStore schedules = ((TaskStore) store).schedules();
@@ -84,7 +82,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
         }
         boolean isLocal = LOCAL_METHODS.contains(method.getName());
         if (isKilled && !isLocal) {
-            return answerAfterKill(method, arguments);
+            return answerAfterKill(method);
         }
         if (isCutOff && !isLocal) {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
@@ -103,15 +101,14 @@ final class TaskStoreConnection implements BeanPostProcessor {
      * Answers a killed node, whose threads cannot be stopped at once. The node finds that its tasks are gone, so that its
      * context closes without waiting for the store.
      */
-    private static @Nullable Object answerAfterKill(Method method, @Nullable Object @Nullable [] arguments) {
-        List<?> tasks = arguments != null && arguments[0] instanceof List<?> list ? list : List.of();
+    private static @Nullable Object answerAfterKill(Method method) {
         return switch (method.getName()) {
             case "now" -> Instant.now();
             case "renew" -> true;
-            case "replace" -> Collections.nCopies(tasks.size(), false);
-            case "find", "summaries", "heldBy", "claim" ->
+            case "succeed" -> Set.of();
+            case "find", "summaries", "heldBy", "change", "claim" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();
-            case "release", "saveActivity" -> null;
+            case "release", "saveActivity", "checkCleanup" -> null;
             default -> throw new StoreUnavailableException("the test has stopped or killed this node", null);
         };
     }

@@ -19,6 +19,7 @@ import org.hatask.TaskState;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 
@@ -74,20 +75,10 @@ final class ActivityRecorder {
         nextSaveNanos = nanoTime.getAsLong();
     }
 
-    /** Returns a writer that also counts the outcomes that the store accepts. */
-    TaskWriter counting(TaskWriter writer) {
-        return (before, after) -> {
-            List<Boolean> replaced = writer.replace(before, after);
-            for (int i = 0; i < after.size(); i++) {
-                if (replaced.get(i)) {
-                    countChange(before.get(i), after.get(i));
-                }
-            }
-            return replaced;
-        };
-    }
-
-    private void countChange(TaskRecord before, TaskRecord after) {
+    /** Counts the outcome of a stored change. */
+    void countChange(TaskChange change) {
+        TaskRecord before = change.before();
+        TaskRecord after = change.after();
         TaskAttempt last = TaskRuns.lastAttempt(after);
         if (FailureHandlers.isNewFailure(before, after)) {
             count(after.task(), new Figures(0, 1, 0, 0));

@@ -94,7 +94,7 @@ final class AttemptRunner {
      */
     AttemptRunner(
             TaskStore store,
-            TaskWriter writer,
+            TaskChanges writer,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             TaskManager.DurableDependencies dependencies,

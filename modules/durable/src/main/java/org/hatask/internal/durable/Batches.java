@@ -19,6 +19,7 @@ import org.hatask.BatchStatus;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.BatchRecord;
 import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -110,14 +111,17 @@ public final class Batches {
     }
 
     /**
-     * Works like {@link TaskStore#replace(List)}, for tasks that have finished or are parked and now run again. The change of a member
+     * Works like {@link TaskStore#change(String, UnaryOperator)}, for a task that may run again. The change of a member
      * is stored together with the reopening of its batch.
      */
-    List<Boolean> restart(List<TaskRecord> restarted) {
-        if (restarted.stream().allMatch(task -> BatchIds.batchOf(task.id()).isEmpty())) {
-            return store.replace(restarted);
+    Optional<TaskChange> restart(String id, UnaryOperator<TaskRecord> rule) {
+        if (BatchIds.batchOf(id).isEmpty()) {
+            return store.change(id, rule);
         }
-        return restarted.stream().map(this::restart).toList();
+        return store.find(List.of(id)).stream()
+                .findFirst()
+                .map(task -> new TaskChange(task, rule.apply(task)))
+                .filter(change -> change.after() != change.before() && restart(change.after()));
     }
 
     private boolean restart(TaskRecord task) {

@@ -2,15 +2,20 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,9 +34,6 @@ public final class BulkChange {
     /** Few tasks are changed together, because a task must be loaded with its arguments, result and checkpoint before a change. */
     private static final int WRITE_SIZE = 16;
 
-    /** How many times a change is tried when other nodes change the same task concurrently. */
-    private static final int MAX_TRIES = 5;
-
     /** An operator command for many tasks. */
     public enum Action {
         RETRY,
@@ -42,34 +44,38 @@ public final class BulkChange {
     /**
      * The result of one step.
      *
-     * @param conflicts the number of tasks that were left out, because other nodes changed them at every try
+     * @param conflicts the number of tasks that were left out, because their rows stayed locked
      * @param next where the next step continues; null if the command is complete
      */
     public record Result(int changed, int conflicts, TaskQuery.@Nullable Position next) {}
 
     private final TaskStore store;
     private final Predicate<TaskRecord> wanted;
-    private final UnaryOperator<TaskRecord> step;
-    private final Function<List<TaskRecord>, List<Boolean>> write;
+    private final UnaryOperator<TaskRecord> rule;
+    private final Predicate<TaskRecord> changesAlone;
+    private final BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> changeOne;
     private final Consumer<TaskRecord> onChanged;
+    private final Set<String> skippedIds = new LinkedHashSet<>();
     private int changedCount;
-    private int conflictCount;
 
     /**
-     * @param wanted checks the current record of a task immediately before the change
-     * @param write works like {@link TaskStore#replace(List)}
+     * @param wanted checks the locked record of a task
+     * @param changesAlone selects the tasks that only {@code changeOne} may change
+     * @param changeOne works like {@link TaskStore#change(String, UnaryOperator)}
      * @param onChanged receives each task whose change was stored
      */
     BulkChange(
             TaskStore store,
             Predicate<TaskRecord> wanted,
             UnaryOperator<TaskRecord> step,
-            Function<List<TaskRecord>, List<Boolean>> write,
+            Predicate<TaskRecord> changesAlone,
+            BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> changeOne,
             Consumer<TaskRecord> onChanged) {
         this.store = store;
         this.wanted = wanted;
-        this.step = step;
-        this.write = write;
+        this.rule = task -> wanted.test(task) ? step.apply(task) : task;
+        this.changesAlone = changesAlone;
+        this.changeOne = changeOne;
         this.onChanged = onChanged;
     }
 
@@ -78,33 +84,38 @@ public final class BulkChange {
         List<TaskRecord> tasks = page.tasks().stream().filter(wanted).toList();
         for (int from = 0; from < tasks.size(); from += WRITE_SIZE) {
             if (from > 0 && nanoTime.getAsLong() - deadlineNanos >= 0) {
-                return new Result(changedCount, conflictCount, TaskQuery.Position.of(tasks.get(from - 1)));
+                return finish(TaskQuery.Position.of(tasks.get(from - 1)));
             }
-            List<String> ids = tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE)).stream()
-                    .map(TaskRecord::id)
-                    .toList();
-            for (int i = 0; i < MAX_TRIES && !ids.isEmpty(); i++) {
-                ids = change(ids);
+            List<String> ids = new ArrayList<>();
+            for (TaskRecord task : tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE))) {
+                if (changesAlone.test(task)) {
+                    changeOne.apply(task.id(), rule).ifPresent(this::count);
+                } else {
+                    ids.add(task.id());
+                }
             }
-            conflictCount += ids.size();
+            skippedIds.addAll(ids);
+            store.change(ids, rule).forEach(this::count);
         }
-        return new Result(changedCount, conflictCount, page.next());
+        return finish(page.next());
     }
 
-    /** Changes the tasks that still match, and returns the ids of those that were not stored because of a version conflict. */
-    private List<String> change(List<String> ids) {
-        List<TaskRecord> changed =
-                store.find(ids).stream().filter(wanted).map(step).toList();
-        List<Boolean> replaced = changed.isEmpty() ? List.of() : write.apply(changed);
-        List<String> conflicts = new ArrayList<>();
-        for (int i = 0; i < changed.size(); i++) {
-            if (replaced.get(i)) {
-                changedCount++;
-                onChanged.accept(changed.get(i));
-            } else {
-                conflicts.add(changed.get(i).id());
+    /** Waits for the rows that were locked, usually by a claim. The other tasks of the step are already changed. */
+    private Result finish(TaskQuery.@Nullable Position next) {
+        for (String id : List.copyOf(skippedIds)) {
+            try {
+                changeOne.apply(id, rule).ifPresent(this::count);
+                skippedIds.remove(id);
+            } catch (StoreUnavailableException e) {
+                break; // The result reports the remaining tasks.
             }
         }
-        return conflicts;
+        return new Result(changedCount, skippedIds.size(), next);
+    }
+
+    private void count(TaskChange change) {
+        changedCount++;
+        skippedIds.remove(change.after().id());
+        onChanged.accept(change.after());
     }
 }

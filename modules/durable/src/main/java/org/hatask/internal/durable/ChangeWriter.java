@@ -1,11 +1,12 @@
 package org.hatask.internal.durable;
 
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -15,6 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.supervision.EngineThreads;
@@ -26,12 +29,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch.
- * Changes of one task are written in order. The changes of a failed batch are retried one by one, because a single task may be the
- * cause, for example through a locked row.
+ * Changes of one task are written in order. A change whose row is locked is tried again later, and delays no other task.
  *
- * <p>A write whose response was lost is repeated unchanged. The repetition counts as successful if the stored record equals the written
- * record. If another node has changed the record, the change is applied again to the stored record, provided that the claim still
- * exists.
+ * <p>A write takes effect only while the claim of its task holds. It can therefore be repeated after a lost response.
  *
  * <p>Any thread may add a change. The writer's thread owns all other state.
  *
@@ -44,11 +44,8 @@ final class ChangeWriter implements AutoCloseable {
     private static final long MIN_BACKOFF_MILLIS = 100;
     private static final long MAX_BACKOFF_MILLIS = 2000;
 
-    /**
-     * The retry delay of a change that fails while other changes succeed. The delay is long, because each try blocks all other changes
-     * until the store times out.
-     */
-    private static final Duration SUSPECT_DELAY = Duration.ofSeconds(30);
+    /** How often the writer tries to change a locked row. */
+    private static final Duration LOCKED_DELAY = Duration.ofMillis(50);
 
     enum WriteResult {
         WRITTEN,
@@ -64,7 +61,7 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private final TaskStore store;
-    private final TaskWriter writer;
+    private final TaskChanges writer;
     private final Thread thread;
     private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
@@ -72,8 +69,6 @@ final class ChangeWriter implements AutoCloseable {
     private final Queue<PendingChange> pendingChanges = new ConcurrentLinkedQueue<>();
 
     private final Semaphore wakeUps = new Semaphore(0);
-    private long successfulWrites;
-    private boolean retryIsNext;
 
     /** The delay before the next write; zero if the last write succeeded. */
     private long backoffMillis;
@@ -83,34 +78,29 @@ final class ChangeWriter implements AutoCloseable {
         private final ClaimedTask claimed;
         private final UnaryOperator<TaskRecord> step;
         private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
-        /** The record to which the step was last applied. The next field holds the result. */
-        private @Nullable TaskRecord stepInput;
 
-        private @Nullable TaskRecord stepOutput;
+        /** The record that was last sent to the store. */
+        private @Nullable TaskRecord sent;
 
-        /** The last failed write of this change. A change that has failed before is written alone, not in a batch. */
-        private @Nullable FailedWrite failed;
+        private long dueNanos = System.nanoTime();
 
         PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
             this.claimed = claimed;
             this.step = step;
         }
 
-        /** Applies the step once for each version of the record, so that a repeated write is identical to the first. */
-        TaskRecord next() {
-            TaskRecord before = claimed.record();
-            if (stepOutput == null || before != stepInput) {
-                stepOutput = step.apply(before);
-                stepInput = before;
+        /** Applies the step if the claim still holds. */
+        TaskRecord applyTo(TaskRecord stored) {
+            if (!stored.hasClaimOf(claimed.record())) {
+                return stored;
             }
-            return stepOutput;
+            sent = step.apply(stored);
+            // A copy makes the store report the task as written, even if the step has changed nothing.
+            return sent == stored ? stored.edit(draft -> {}) : sent;
         }
     }
 
-    /** Holds the count of successful batches at the time of a failure, and the {@code nanoTime} from which to retry. */
-    private record FailedWrite(long successfulWrites, long retryNanos) {}
-
-    ChangeWriter(TaskStore store, TaskWriter writer, String name) {
+    ChangeWriter(TaskStore store, TaskChanges writer, String name) {
         this.writer = writer;
         this.store = store;
         this.thread = EngineThreads.create(name, this::run);
@@ -158,14 +148,14 @@ final class ChangeWriter implements AutoCloseable {
 
     /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
     private void writeNextBatch() throws InterruptedException {
-        List<PendingChange> batch = nextBatch();
+        Map<String, PendingChange> batch = nextBatch();
         if (batch.isEmpty()) {
-            wakeUps.tryAcquire(MAX_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
+            wakeUps.tryAcquire(
+                    pendingChanges.isEmpty() ? MAX_BACKOFF_MILLIS : LOCKED_DELAY.toMillis(), TimeUnit.MILLISECONDS);
             return;
         }
         try {
-            replace(batch.stream().filter(this::prepare).toList());
-            successfulWrites++;
+            write(batch);
             if (backoffMillis > 0) {
                 backoffMillis = 0;
                 log.info("Writes of durable tasks to the task store succeed again");
@@ -179,128 +169,83 @@ final class ChangeWriter implements AutoCloseable {
                         e.getMessage());
             }
             backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
-        } catch (RuntimeException | Error e) {
-            log.error(
-                    "State changes of durable tasks could not be written to the task store; retrying. Starts and "
-                            + "outcomes of these tasks are delayed",
-                    e);
-            backoffMillis = MAX_BACKOFF_MILLIS;
-        }
-        long now = System.nanoTime();
-        for (PendingChange change : batch) {
-            // If other writes succeeded between two failures of a change, the store works and this change is the
-            // cause.
-            boolean suspect = change.failed != null && successfulWrites > change.failed.successfulWrites();
-            change.failed = new FailedWrite(successfulWrites, now + (suspect ? SUSPECT_DELAY.toNanos() : 0));
         }
         wakeUps.drainPermits();
         wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Selects the oldest pending change of each task. Batches of new changes alternate with retries of a single failed change. */
-    private List<PendingChange> nextBatch() {
-        Set<ClaimedTask> seenTasks = new HashSet<>();
-        List<PendingChange> batch = new ArrayList<>();
-        PendingChange nextRetry = null;
-        long now = System.nanoTime();
-        // An open writer retries only a change that is due (delay below 1 ns). A closing writer ignores the delays.
-        long shortestDelay = state.get() == WriterState.OPEN ? 1 : Long.MAX_VALUE;
+    /** Returns the oldest pending change of each task by the task's id, if that change is due. */
+    private Map<String, PendingChange> nextBatch() {
+        Set<String> seenIds = new HashSet<>();
+        Map<String, PendingChange> batch = new LinkedHashMap<>();
         for (PendingChange change : pendingChanges) {
-            if (!seenTasks.add(change.claimed)) {
-                continue;
-            }
-            if (change.failed == null && batch.size() < MAX_BATCH) {
-                batch.add(change);
-            } else if (change.failed != null && change.failed.retryNanos() - now < shortestDelay) {
-                nextRetry = change;
-                shortestDelay = change.failed.retryNanos() - now;
+            String id = change.claimed.record().id();
+            if (seenIds.add(id) && System.nanoTime() - change.dueNanos >= 0 && batch.size() < MAX_BATCH) {
+                batch.put(id, change);
             }
         }
-        if (nextRetry != null && (retryIsNext || batch.isEmpty())) {
-            retryIsNext = false;
-            return List.of(nextRetry);
-        }
-        retryIsNext = true;
         return batch;
     }
 
-    /** Applies the step, and returns whether there is a record to write. If there is none, this method completes the change. */
-    private boolean prepare(PendingChange change) {
+    /** @param batch loses the changes that are written */
+    private void write(Map<String, PendingChange> batch) {
         try {
-            if (!change.claimed.isHeld()) {
-                complete(change, WriteResult.TOO_LATE);
-            } else if (change.next() == change.claimed.record()) {
-                complete(change, WriteResult.WRITTEN);
+            List<TaskChange> successes = batch.values().stream()
+                    .filter(change -> change.sent == null && change.claimed.isHeld())
+                    .map(change -> new TaskChange(change.claimed.record(), change.applyTo(change.claimed.record())))
+                    .filter(change -> change.after().state() == TaskState.SUCCEEDED)
+                    .toList();
+            completeWritten(batch, writer.succeed(successes));
+            // These steps need the stored record, because a cancellation may have been requested.
+            completeWritten(batch, writer.change(List.copyOf(batch.keySet()), stored -> Objects.requireNonNull(
+                            batch.get(stored.id()))
+                    .applyTo(stored)));
+            if (!batch.isEmpty()) {
+                checkSkipped(batch);
             }
         } catch (StoreUnavailableException e) {
             throw e;
         } catch (RuntimeException | Error e) {
-            fail(change, e);
-        }
-        return !change.result.isDone();
-    }
-
-    private void replace(List<PendingChange> changes) {
-        if (changes.isEmpty()) {
-            return;
-        }
-        List<Boolean> replaced;
-        try {
-            replaced = writer.replace(
-                    changes.stream().map(change -> change.claimed.record()).toList(),
-                    changes.stream().map(PendingChange::next).toList());
-        } catch (StoreUnavailableException e) {
-            throw e;
-        } catch (RuntimeException e) {
-            // A record that the store rejects must not fail the other changes.
-            if (changes.size() == 1) {
-                fail(changes.get(0), e);
+            // A step that throws, or a record that the store rejects, must not fail the other changes.
+            if (batch.size() == 1) {
+                batch.values().forEach(change -> fail(change, e));
             } else {
-                changes.forEach(change -> replace(List.of(change)));
+                batch.forEach((id, change) -> write(new HashMap<>(Map.of(id, change))));
             }
-            return;
-        }
-        List<PendingChange> conflicts = new ArrayList<>();
-        for (int i = 0; i < changes.size(); i++) {
-            PendingChange change = changes.get(i);
-            if (replaced.get(i)) {
-                change.claimed.setRecord(change.next().withVersion(change.next().version() + 1));
-                complete(change, WriteResult.WRITTEN);
-            } else {
-                conflicts.add(change);
-            }
-        }
-        if (!conflicts.isEmpty()) {
-            resolveConflicts(conflicts);
         }
     }
 
-    /**
-     * Handles version conflicts. Reads the stored records to find out whether each change is already stored, must be applied again, or is
-     * too late.
-     */
-    private void resolveConflicts(List<PendingChange> conflicts) {
+    private void completeWritten(Map<String, PendingChange> batch, List<TaskChange> written) {
+        for (TaskChange each : written) {
+            PendingChange change =
+                    Objects.requireNonNull(batch.remove(each.after().id()));
+            change.claimed.setRecord(each.after());
+            complete(change, WriteResult.WRITTEN);
+        }
+    }
+
+    /** Finds out for each skipped task whether its row is locked, the response to an earlier write was lost, or its claim has ended. */
+    private void checkSkipped(Map<String, PendingChange> skipped) {
         Map<String, TaskRecord> records = new HashMap<>();
-        try {
-            store.find(conflicts.stream().map(change -> change.next().id()).toList())
-                    .forEach(record -> records.put(record.id(), record));
-        } catch (StoreUnavailableException e) {
-            throw e;
-        } catch (RuntimeException e) {
-            conflicts.forEach(change -> fail(change, e));
-            return;
-        }
-        for (PendingChange change : conflicts) {
-            TaskRecord stored = records.get(change.next().id());
-            if (stored != null && stored.equals(change.next().withVersion(stored.version()))) {
+        // Unlike a summary, a whole record is missing if any column is corrupt. Such a row would otherwise seem locked
+        // forever.
+        store.find(skipped.keySet()).forEach(record -> records.put(record.id(), record));
+        skipped.forEach((id, change) -> {
+            TaskRecord stored = records.get(id);
+            TaskRecord sent = change.sent;
+            if (stored != null && stored.hasClaimOf(change.claimed.record())) {
+                change.dueNanos = System.nanoTime() + LOCKED_DELAY.toNanos();
+            } else if (stored != null
+                    && sent != null
+                    && stored.claimNo() == sent.claimNo()
+                    && stored.state() == sent.state()
+                    && stored.attempts().equals(sent.attempts())) {
                 change.claimed.setRecord(stored);
                 complete(change, WriteResult.WRITTEN);
-            } else if (stored != null && stored.hasClaimOf(change.claimed.record())) {
-                change.claimed.setRecord(stored); // The next batch applies the step to this record.
             } else {
                 complete(change, WriteResult.TOO_LATE);
             }
-        }
+        });
     }
 
     private void complete(PendingChange change, WriteResult result) {

@@ -2,7 +2,11 @@ package org.hatask.internal.durable;
 
 import java.util.List;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.slf4j.Logger;
@@ -16,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
  */
 record ClaimReconciler(
-        TaskStore store, TaskWriter writer, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner) {
+        TaskStore store, TaskChanges writer, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner) {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
 
@@ -33,9 +37,7 @@ record ClaimReconciler(
                     .filter(each -> each.record().id().equals(record.id()))
                     .toList();
             if (claimed.isEmpty()) {
-                store.find(List.of(record.id())).stream()
-                        .filter(stored -> stored.hasClaimOf(record))
-                        .forEach(this::recoverOrphan);
+                recoverOrphan(record);
             } else if (record.cancelRequested()) {
                 claimed.forEach(this::cancel);
             }
@@ -72,14 +74,19 @@ record ClaimReconciler(
      * Reverts the node death that a {@link TaskSupervisor} counted for the task while this node was only paused or disconnected. Too
      * many such deaths would park the task.
      *
-     * @return false if the record has changed meanwhile, so that the next round must try again
+     * @return false if the record is locked or has changed meanwhile, so that the next round must try again
      */
     private boolean excuse(ClaimedTask claimed) {
         for (TaskRecord record : store.find(List.of(claimed.record().id()))) {
-            TaskRecord excused =
-                    Transitions.excuseAttempt(record, claimed.record().attempt());
-            if (excused.nodeDeaths() < record.nodeDeaths()) {
-                return writer.replace(List.of(record), List.of(excused)).get(0);
+            UnaryOperator<TaskRecord> excuse =
+                    stored -> Transitions.excuseAttempt(stored, claimed.record().attempt());
+            if (excuse.apply(record).nodeDeaths() < record.nodeDeaths()) {
+                return record.state() == TaskState.PARKED
+                        ? writer.restart().apply(record.id(), excuse).isPresent()
+                        : !writer.change(
+                                        List.of(record.id()),
+                                        stored -> stored.state() == TaskState.PARKED ? stored : excuse.apply(stored))
+                                .isEmpty();
             }
         }
         return true;
@@ -91,11 +98,12 @@ record ClaimReconciler(
      */
     private void recoverOrphan(TaskRecord record) {
         boolean executed = claimedTasks.unrecordedTasks().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
-        TaskRecord recovered = executed
-                ? Transitions.markOutcomeUnknown(record, store.now(), "The executing node could not store the outcome.")
-                : Transitions.release(record, store.now());
-        // The write fails if the task has finished since the record was read.
-        if (writer.replace(List.of(record), List.of(recovered)).get(0)) {
+        UnaryOperator<TaskRecord> rule = stored -> executed
+                ? Transitions.markOutcomeUnknown(stored, store.now(), "The executing node could not store the outcome.")
+                : Transitions.release(stored, store.now());
+        // The task may have finished since the record was read.
+        for (TaskChange change : writer.change(
+                List.of(record.id()), stored -> stored.hasClaimOf(record) ? rule.apply(stored) : stored)) {
             if (executed) {
                 log.warn(
                         "Task {} is marked RUNNING on this node but its outcome could not be stored. "
@@ -107,7 +115,7 @@ record ClaimReconciler(
                                 + "The task returns to the task store to run later",
                         record);
             }
-            FailureLog.logIfFailed(record, recovered, null);
+            FailureLog.logIfFailed(change.before(), change.after(), null);
         }
     }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
-import org.hatask.TaskState;
+import java.util.function.Function;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -68,7 +68,7 @@ final class DurableRuntime {
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, TaskManager.DurableDependencies dependencies, WorkerSettings settings) {
         TaskStore store = manager.store();
-        TaskStore reservedStore = store instanceof ReservedConnections access ? access.reserved() : store;
+        TaskStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
         results = new ResultPoller(store, dependencies.callbacks(), System::nanoTime);
@@ -88,16 +88,11 @@ final class DurableRuntime {
             batches.onChanged(task);
             onResult(task);
         };
-        FailureHandlers handlers =
-                new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId, this::announce);
+        FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
-        TaskWriter reservedHandlers = activity.counting(new FailureHandlers(
-                reservedStore, registry, cluster, dependencies.codec(), manager::nextId, this::announce));
-        // A parked task runs again if its node turns out to have survived.
-        TaskWriter reservedWriter =
-                (before, after) -> before.size() == 1 && before.get(0).state() == TaskState.PARKED
-                        ? batches.restart(after)
-                        : reservedHandlers.replace(before, after);
+        Function<TaskStore, TaskChanges> changesIn = target ->
+                new TaskChanges(target, handlers::handlerFor, this::announce, activity::countChange, batches::restart);
+        TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         Successors successors = new Successors(reservedStore);
         CancellingBatches cancelling = new CancellingBatches(reservedStore, System::nanoTime);
@@ -156,17 +151,15 @@ final class DurableRuntime {
         new PeriodicJob("start awaited tasks", () -> awaited.admit(worker::wake), polling, storeMonitor)
                 .scheduleEvery(POLL_INTERVAL);
 
-        if (store instanceof CleanupBlocker.Check check) {
-            new PeriodicJob(
-                            "find old transactions",
-                            () -> storeMonitor.setCleanupBlocker(check.checkCleanup()),
-                            polling,
-                            storeMonitor)
-                    .scheduleEvery(CLEANUP_CHECK_INTERVAL);
-        }
+        new PeriodicJob(
+                        "find old transactions",
+                        () -> storeMonitor.setCleanupBlocker(store.checkCleanup()),
+                        polling,
+                        storeMonitor)
+                .scheduleEvery(CLEANUP_CHECK_INTERVAL);
         housekeeping = newScheduler(1);
         new PeriodicJob("save the activity", activity::tick, housekeeping, storeMonitor).scheduleEvery(CHECK_INTERVAL);
-        new Housekeeper(store, activity.counting(handlers), worker.lease(), settings.retention(), System::nanoTime)
+        new Housekeeper(store, changesIn.apply(store), worker.lease(), settings.retention(), System::nanoTime)
                 .start(housekeeping, storeMonitor);
         new PeriodicJob("detect long runs", longRuns::check, housekeeping, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);

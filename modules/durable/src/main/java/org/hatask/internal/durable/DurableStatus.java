@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.util.List;
 import java.util.Map;
 import org.hatask.BatchStatus;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.jspecify.annotations.Nullable;
 
 /**

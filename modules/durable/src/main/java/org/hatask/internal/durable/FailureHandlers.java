@@ -2,18 +2,16 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.FailedTask;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.OnFailure.Handler;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -24,40 +22,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Submits the failure handlers of tasks. The store inserts a handler in the transaction that writes the failure, and
- * only if that write passes its version check. Each failure therefore has exactly one handler. Thread-safe.
+ * Creates the failure handlers of tasks. The store inserts a handler in the transaction that writes the failure.
+ * Each failure therefore has exactly one handler. Thread-safe.
  *
  * @param ids supplies new task ids
- * @param announce receives the name of each stored handler
  */
 record FailureHandlers(
-        TaskStore store,
-        TaskRegistry registry,
-        ClusterState cluster,
-        ArgumentCodec codec,
-        Supplier<String> ids,
-        Consumer<String> announce)
-        implements TaskWriter {
+        TaskStore store, TaskRegistry registry, ClusterState cluster, ArgumentCodec codec, Supplier<String> ids) {
 
     private static final Logger log = LoggerFactory.getLogger(FailureHandlers.class);
 
     /** The signature of every handler. */
     private static final String SIGNATURE = "(" + FailedTask.class.getName() + ")void";
 
-    @Override
-    public List<Boolean> replace(List<TaskRecord> before, List<TaskRecord> after) {
-        Map<String, TaskRecord> handlers = new HashMap<>();
-        for (int i = 0; i < after.size(); i++) {
-            TaskRecord run = before.get(i);
-            TaskRecord failed = after.get(i);
-            if (isNewFailure(run, failed)) {
-                handlerOf(run)
-                        .ifPresent(handler -> handlers.put(run.id(), record(handler, run, snapshot(run, failed))));
-            }
+    /** Returns the task of the handler if the change fails or parks a task that has one. */
+    Optional<TaskRecord> handlerFor(TaskChange change) {
+        TaskRecord run = change.before();
+        if (!isNewFailure(run, change.after())) {
+            return Optional.empty();
         }
-        List<Boolean> replaced = handlers.isEmpty() ? store.replace(after) : store.replace(after, handlers);
-        handlers.values().forEach(handler -> announce.accept(handler.task()));
-        return replaced;
+        return handlerOf(run).map(handler -> record(handler, run, snapshot(run, change.after())));
     }
 
     /** Returns whether the change fails or parks a task. */

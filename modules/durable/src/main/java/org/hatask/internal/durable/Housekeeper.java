@@ -7,6 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.slf4j.Logger;
@@ -33,12 +34,12 @@ final class Housekeeper {
     static final int PRUNED_PER_ROUND = 2000;
 
     private final TaskStore store;
-    private final TaskWriter writer;
+    private final TaskChanges writer;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
     private final List<MaintenanceJob> jobs;
 
-    Housekeeper(TaskStore store, TaskWriter writer, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
+    Housekeeper(TaskStore store, TaskChanges writer, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
         this.store = store;
         this.writer = writer;
         this.lease = lease;
@@ -86,16 +87,14 @@ final class Housekeeper {
         if (outdated.isEmpty()) {
             return false;
         }
-        List<TaskRecord> expired = outdated.stream()
-                .map(task -> Transitions.markExpired(task, store.now()))
-                .toList();
-        List<Boolean> replaced = TaskSupervisor.replace(writer, outdated, expired);
-        int failedCount = 0;
-        for (int i = 0; i < expired.size(); i++) {
-            if (replaced.get(i) && ++failedCount <= LOGGED_PER_ROUND) {
-                FailureLog.logIfFailed(outdated.get(i), expired.get(i), null);
-            }
-        }
+        // The query has compared the time. A task may since have been claimed, or replaced with a new time to live.
+        List<TaskChange> expired = writer.change(
+                outdated.stream().map(TaskRecord::id).toList(),
+                task -> outdated.contains(task) ? Transitions.markExpired(task, store.now()) : task);
+        expired.stream()
+                .limit(LOGGED_PER_ROUND)
+                .forEach(change -> FailureLog.logIfFailed(change.before(), change.after(), null));
+        int failedCount = expired.size();
         if (failedCount > LOGGED_PER_ROUND) {
             log.error(
                     "{} more durable tasks are FAILED because their time to live has expired. "

@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -179,14 +178,8 @@ final class OutcomeRules {
         RetryPolicy policy = policy(task);
         boolean retryable = policy.covers(failed);
         return record -> {
-            Instant now = store.now();
             Duration delay = retryable ? retryDelay(policy, record) : null;
-            TaskRecord after = Transitions.markFailed(record, now, failure, delay);
-            // If the record is too large for the store, only the message of the exception is kept.
-            return store.fits(after)
-                    ? after
-                    : Transitions.markFailed(
-                            record, now, new TaskFailure(failure.kind(), failure.message(), null), delay);
+            return Transitions.markFailed(record, store.now(), failure, delay);
         };
     }
 

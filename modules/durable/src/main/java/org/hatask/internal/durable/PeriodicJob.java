@@ -5,6 +5,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;

@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.hatask.internal.durable.model.CleanupBlocker;
 
 /**
  * Limits a repeated scan to a fiftieth of the time, for as long as a {@link CleanupBlocker} makes the scan slow. A fast scan is hardly

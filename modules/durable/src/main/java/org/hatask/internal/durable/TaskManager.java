@@ -12,8 +12,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -24,6 +24,8 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -48,9 +50,6 @@ import org.jspecify.annotations.Nullable;
  * claimed, and when running tasks are interrupted. {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
  */
 public final class TaskManager implements EngineLifecycle, AutoCloseable, Supervised {
-
-    /** How many times a change is tried when other nodes change the same task. */
-    private static final int MAX_TRIES = 20;
 
     private final @Nullable Supplier<TaskStore> storeSupplier;
     private final Supplier<WorkerSettings> workerSettings;
@@ -325,8 +324,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return change(taskId, task -> Transitions.retry(task, store().now()), this::restart);
     }
 
-    private List<Boolean> restart(List<TaskRecord> tasks) {
-        return runtime.map(current -> current.batches.restart(tasks)).orElseGet(() -> store().replace(tasks));
+    private Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule) {
+        return runtime.map(current -> current.batches.restart(taskId, rule))
+                .orElseGet(() -> store().change(taskId, rule));
     }
 
     /** Finds up to {@code atMost} tasks, among the next {@value TaskPage#MAX_EXAMINED} that have the filter's name, states and key. */
@@ -349,15 +349,19 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Executes one step of a command for all tasks that the filter matches. */
     public BulkChange.Result changeAll(
             BulkChange.Action action, TaskFilter filter, TaskQuery.@Nullable Position after) {
+        Predicate<TaskRecord> wanted = filter.and(task -> allows(action, task));
+        UnaryOperator<TaskRecord> step = task -> switch (action) {
+            case RETRY -> Transitions.retry(task, store().now());
+            case CANCEL -> Transitions.cancel(task, store().now());
+            case DISMISS -> Transitions.dismissFailure(task);
+        };
+        boolean restarts = action == BulkChange.Action.RETRY;
         BulkChange.Result result = new BulkChange(
                         store(),
-                        filter.and(task -> allows(action, task)),
-                        task -> switch (action) {
-                            case RETRY -> Transitions.retry(task, store().now());
-                            case CANCEL -> Transitions.cancel(task, store().now());
-                            case DISMISS -> Transitions.dismissFailure(task);
-                        },
-                        action == BulkChange.Action.RETRY ? this::restart : store()::replace,
+                        wanted,
+                        step,
+                        task -> restarts && BatchIds.batchOf(task.id()).isPresent(),
+                        restarts ? this::restart : store()::change,
                         this::onChanged)
                 .run(search(filter, after, BulkChange.MAX_TASKS), System::nanoTime);
         if (result.next() == null) {
@@ -573,30 +577,24 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         runtime.ifPresent(current -> current.onChanged(task));
     }
 
-    /** Changes a stored task and retries on a version conflict. Returns empty if the task does not exist or the step is illegal. */
+    /** Changes a stored task. Returns empty if the task does not exist or the step is illegal. */
     private Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
-        return change(taskId, step, store()::replace);
+        return change(taskId, step, store()::change);
     }
 
     private Optional<TaskRecord> change(
-            String taskId, UnaryOperator<TaskRecord> step, Function<List<TaskRecord>, List<Boolean>> write) {
-        for (int i = 0; i < MAX_TRIES; i++) {
-            Optional<TaskRecord> task = find(taskId);
-            if (task.isEmpty()) {
-                return Optional.empty();
-            }
-            TaskRecord changed;
-            try {
-                changed = step.apply(task.get());
-            } catch (IllegalTransitionException e) {
-                return Optional.empty();
-            }
-            if (write.apply(List.of(changed)).get(0)) {
-                onChanged(changed);
-                return Optional.of(changed);
-            }
-        }
-        throw new HaException("Task " + taskId
-                + " was not changed, because of repeated concurrent updates by other nodes. Try again.");
+            String taskId,
+            UnaryOperator<TaskRecord> step,
+            BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> write) {
+        Optional<TaskRecord> changed = write.apply(taskId, task -> {
+                    try {
+                        return step.apply(task);
+                    } catch (IllegalTransitionException e) {
+                        return task;
+                    }
+                })
+                .map(TaskChange::after);
+        changed.ifPresent(this::onChanged);
+        return changed;
     }
 }

@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.time.Clock;
 import java.time.Duration;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,7 +83,7 @@ public final class TaskStoreMonitor {
         cleanupBlocker = blocker;
     }
 
-    /** Returns the result of the last {@link CleanupBlocker.Check}. */
+    /** Returns the result of the last check for a blocker. */
     synchronized @Nullable CleanupBlocker cleanupBlocker() {
         return cleanupBlocker;
     }

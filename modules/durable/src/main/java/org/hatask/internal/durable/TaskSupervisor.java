@@ -3,24 +3,23 @@ package org.hatask.internal.durable;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.text.Durations;
@@ -57,7 +56,7 @@ public final class TaskSupervisor implements ClusterListener {
     private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
 
     private final TaskStore store;
-    private final TaskWriter writer;
+    private final TaskChanges writer;
     private final WorkerLease lease;
     private final LongSupplier nanoTime;
     private final Consumer<TaskReassignedEvent> onReassigned;
@@ -86,7 +85,7 @@ public final class TaskSupervisor implements ClusterListener {
      */
     TaskSupervisor(
             TaskStore store,
-            TaskWriter writer,
+            TaskChanges writer,
             WorkerLease lease,
             LongSupplier nanoTime,
             Consumer<TaskReassignedEvent> onReassigned,
@@ -172,47 +171,6 @@ public final class TaskSupervisor implements ClusterListener {
     }
 
     /**
-     * Stores the changes in one batch. If the batch fails, stores them one by one, because a single row may be locked. Gives up after two
-     * consecutive failures, which indicate a problem of the whole store.
-     *
-     * @return for each task whether its change was stored
-     */
-    static List<Boolean> replace(TaskWriter writer, List<TaskRecord> before, List<TaskRecord> tasks) {
-        try {
-            return writer.replace(before, tasks);
-        } catch (RuntimeException e) {
-            if (tasks.size() == 1) {
-                throw e;
-            }
-            log.warn(
-                    "A batch update of {} durable tasks failed; updating them one by one: {}",
-                    tasks.size(),
-                    e.getMessage());
-        }
-        List<Integer> order =
-                new ArrayList<>(IntStream.range(0, tasks.size()).boxed().toList());
-        // A random order keeps the same failing rows from stopping every round.
-        Collections.shuffle(order);
-        Boolean[] replacedFlags = new Boolean[tasks.size()];
-        Arrays.fill(replacedFlags, false);
-        boolean previousWriteFailed = false;
-        for (int i : order) {
-            try {
-                replacedFlags[i] = writer.replace(List.of(before.get(i)), List.of(tasks.get(i)))
-                        .get(0);
-                previousWriteFailed = false;
-            } catch (RuntimeException e) {
-                log.warn("Durable task {} could not be updated; retrying later: {}", tasks.get(i), e.getMessage());
-                if (previousWriteFailed) {
-                    break;
-                }
-                previousWriteFailed = true;
-            }
-        }
-        return List.of(replacedFlags);
-    }
-
-    /**
      * Returns whether the store's clock has not jumped forward during the last lease length. After such a jump all leases appear expired,
      * so the workers first need time to renew them.
      */
@@ -263,9 +221,13 @@ public final class TaskSupervisor implements ClusterListener {
             List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
                     .toList();
-            List<TaskRecord> recoveredRecords =
-                    abandoned.stream().map(task -> recover(task, store.now())).toList();
-            recovered = reportReassignments(abandoned, recoveredRecords, replace(writer, abandoned, recoveredRecords));
+            Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
+            // Another node may have recovered a task meanwhile, and a third may have claimed it.
+            recovered = reportReassignments(writer.change(
+                    byId.keySet(),
+                    stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
+                            ? recover(stored, store.now())
+                            : stored));
             anyRecovered |= recovered > 0;
         } while (recovered > 0);
         return anyRecovered;
@@ -292,15 +254,13 @@ public final class TaskSupervisor implements ClusterListener {
         return Transitions.markLost(task, now, reason, DEATHS_TO_PARK);
     }
 
-    private long reportReassignments(List<TaskRecord> before, List<TaskRecord> after, List<Boolean> replaced) {
+    private long reportReassignments(List<TaskChange> changes) {
         List<TaskReassignedEvent> events = new ArrayList<>();
-        for (int i = 0; i < before.size(); i++) {
-            if (replaced.get(i)) {
-                TaskRecord task = before.get(i);
-                events.add(new TaskReassignedEvent(
-                        task.task(), task.id(), nodeOf(task), after.get(i).state()));
-                FailureLog.logIfFailed(task, after.get(i), null);
-            }
+        for (TaskChange change : changes) {
+            TaskRecord task = change.before();
+            events.add(new TaskReassignedEvent(
+                    task.task(), task.id(), nodeOf(task), change.after().state()));
+            FailureLog.logIfFailed(task, change.after(), null);
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()
                 .collect(Collectors.groupingBy(

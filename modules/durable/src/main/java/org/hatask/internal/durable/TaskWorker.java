@@ -20,6 +20,7 @@ import java.util.function.UnaryOperator;
 import org.hatask.BatchResult;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.TaskSignals.Announcement;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.DaemonThreads;
@@ -91,7 +92,7 @@ final class TaskWorker {
      */
     TaskWorker(
             TaskStore store,
-            TaskWriter writer,
+            TaskChanges writer,
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
             TaskManager.DurableDependencies dependencies,

@@ -5,6 +5,7 @@ import static org.mockito.Mockito.mock;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -63,7 +64,7 @@ public final class EngineInternals {
     }
 
     /** Returns a writer that submits no failure handlers. */
-    static TaskWriter writer(TaskStore store) {
-        return (before, after) -> store.replace(after);
+    static TaskChanges writer(TaskStore store) {
+        return new TaskChanges(store, change -> Optional.empty(), task -> {}, change -> {}, store::change);
     }
 }

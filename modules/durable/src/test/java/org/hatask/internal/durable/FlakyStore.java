@@ -2,12 +2,9 @@ package org.hatask.internal.durable;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
-import java.util.List;
 import java.util.function.Predicate;
-import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.spi.StoreUnavailableException;
-import org.jspecify.annotations.Nullable;
 
 /** Simulates one node's unreliable connection to a shared task store. Requests or responses can be lost. Thread-safe. */
 public final class FlakyStore {
@@ -23,7 +20,6 @@ public final class FlakyStore {
 
     private final TaskStore target;
 
-    private volatile @Nullable String lockedId;
     private volatile NetworkState networkState = NetworkState.CONNECTED;
     private volatile Predicate<String> affectedMethods = method -> true;
 
@@ -33,22 +29,6 @@ public final class FlakyStore {
 
     public void set(NetworkState newState) {
         set(newState, method -> true);
-    }
-
-    /** Makes every change of this task fail, as if its row were locked. */
-    public FlakyStore lock(String id) {
-        lockedId = id;
-        return this;
-    }
-
-    public void unlock() {
-        lockedId = null;
-    }
-
-    private boolean isLocked(String method, Object[] arguments) {
-        return method.equals("replace")
-                && ((List<?>) arguments[0])
-                        .stream().anyMatch(one -> ((TaskRecord) one).id().equals(lockedId));
     }
 
     /**
@@ -64,11 +44,11 @@ public final class FlakyStore {
     public TaskStore store() {
         return (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("reserved")) {
+                        return proxy;
+                    }
                     NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
                     boolean local = method.getDeclaringClass() == Object.class;
-                    if (isLocked(method.getName(), arguments)) {
-                        throw new StoreUnavailableException("locked", null);
-                    }
                     if (state == NetworkState.DISCONNECTED && !local) {
                         throw new StoreUnavailableException("cut off", null);
                     }

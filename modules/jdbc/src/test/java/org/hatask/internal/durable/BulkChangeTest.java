@@ -2,15 +2,18 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Lease;
@@ -50,7 +53,7 @@ class BulkChangeTest {
 
     private BulkChange.Result step(
             TaskFilter filter, TaskQuery.@Nullable Position after, UnaryOperator<TaskRecord> step) {
-        return new BulkChange(store, filter, step, store::replace, task -> told.add(task.id()))
+        return new BulkChange(store, filter, step, task -> false, store::change, task -> told.add(task.id()))
                 .run(TaskPage.find(store::list, filter, after, BulkChange.MAX_TASKS), nanoTime);
     }
 
@@ -58,12 +61,12 @@ class BulkChangeTest {
         return Transitions.cancel(task, store.now());
     }
 
-    private TaskRecord leasedMeanwhile(TaskRecord task) {
-        if (task.state() == TaskState.PENDING) {
-            assertThat(store.replace(List.of(task.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN))))
-                    .containsExactly(true);
-        }
-        return cancelled(task);
+    /** Claims the tasks between the search and the change. */
+    private void claimMeanwhile(List<TaskRecord> tasks) {
+        nanoTime = () -> store.change(
+                        tasks.stream().map(TaskRecord::id).toList(),
+                        task -> task.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN))
+                .size();
     }
 
     private static TaskRecord failed(TaskRecord task, Instant at, @Nullable Duration retryDelay) {
@@ -149,17 +152,31 @@ class BulkChangeTest {
 
     @Test
     void aConcurrentlyChangedTaskIsChangedIfItStillMatches() {
-        submit("mail", 3);
-        assertThat(step(filter(TaskState.PENDING, TaskState.RUNNING), null, this::leasedMeanwhile))
+        claimMeanwhile(submit("mail", 3));
+        assertThat(step(filter(TaskState.PENDING, TaskState.RUNNING), null, this::cancelled))
                 .isEqualTo(new BulkChange.Result(3, 0, null));
         assertThat(store.heldBy(LEASE.worker())).hasSize(3).allMatch(TaskRecord::cancelRequested);
     }
 
     @Test
     void aConcurrentlyChangedTaskIsSkippedIfItNoLongerMatches() {
-        submit("mail", 3);
-        assertThat(step(filter(TaskState.PENDING), null, this::leasedMeanwhile))
-                .isEqualTo(new BulkChange.Result(0, 0, null));
+        claimMeanwhile(submit("mail", 3));
+        assertThat(step(filter(TaskState.PENDING), null, this::cancelled)).isEqualTo(new BulkChange.Result(0, 0, null));
         assertThat(store.counts().byState().get(TaskState.RUNNING)).isEqualTo(3);
+    }
+
+    @Test
+    void aLockedTaskIsChangedAfterAllOthers() throws Exception {
+        submit("mail", 40);
+        String first =
+                store.list(new TaskQuery("mail", Set.of(), null, 1)).get(0).id();
+        Connection lock = stores.lock(first);
+
+        CompletableFuture<BulkChange.Result> result =
+                CompletableFuture.supplyAsync(() -> step(filter(TaskState.PENDING), null, this::cancelled));
+        Awaitility.await().until(() -> store.counts().byState().get(TaskState.CANCELLED) == 39);
+        lock.close();
+
+        assertThat(result.get()).isEqualTo(new BulkChange.Result(40, 0, null));
     }
 }

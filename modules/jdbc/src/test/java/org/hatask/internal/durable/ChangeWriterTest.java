@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -93,23 +95,25 @@ class ChangeWriterTest {
         }
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("a").progress()).isEqualTo("step 19");
-        assertThat(claimed.record()).isEqualTo(kept("a"));
+        assertThat(claimed.record().withVersion(0)).isEqualTo(kept("a").withVersion(0));
     }
 
     @Test
     void writeWhoseAnswerGotLostIsRecognizedAndNotMadeTwice() throws Exception {
-        ClaimedTask claimed = claimed("a");
-        flaky.set(NetworkState.RESPONSES_LOST, "replace"::equals);
-        CompletableFuture<WriteResult> started = start(claimed);
-        await().until(() -> kept("a").state() == TaskState.RUNNING);
-        assertThat(started).isNotDone();
+        flaky.set(NetworkState.RESPONSES_LOST, Set.of("succeed", "change")::contains);
+        CompletableFuture<WriteResult> success = succeed(claimed("a"));
+        await().until(() -> kept("a").state() == TaskState.SUCCEEDED);
+        flaky.set(NetworkState.RESPONSES_LOST, "change"::equals);
+        CompletableFuture<WriteResult> failure =
+                writer.change(claimed("b"), record -> Transitions.markOutcomeUnknown(record, store.now(), "no"));
+        await().until(() -> kept("b").state() == TaskState.RETRY_WAIT);
+        assertThat(List.of(success, failure)).noneMatch(CompletableFuture::isDone);
 
         flaky.set(NetworkState.CONNECTED);
 
-        assertThat(get(started)).isEqualTo(WriteResult.WRITTEN);
+        assertThat(List.of(get(success), get(failure))).containsOnly(WriteResult.WRITTEN);
         assertThat(kept("a").attempts()).hasSize(1);
-        assertThat(get(succeed(claimed))).isEqualTo(WriteResult.WRITTEN);
-        assertThat(kept("a").attempts()).hasSize(1);
+        assertThat(kept("b").failures()).isOne();
     }
 
     @Test
@@ -180,9 +184,10 @@ class ChangeWriterTest {
 
     @Test
     void illegalTransitionOfAHeldTaskFailsInsteadOfComingTooLate() {
-        ClaimedTask neverStarted = claimed("a");
+        ClaimedTask running = claimed("a");
 
-        assertThatThrownBy(() -> get(succeed(neverStarted))).hasCauseInstanceOf(IllegalStateException.class);
+        assertThatThrownBy(() -> get(writer.change(running, record -> Transitions.retry(record, store.now()))))
+                .hasCauseInstanceOf(IllegalStateException.class);
     }
 
     @Test
@@ -198,13 +203,13 @@ class ChangeWriterTest {
             });
             writing.join();
             for (int i = 0; i < 50; i++) {
-                batching.change(claimed("t" + i), record -> Transitions.withProgress(record, "started", null));
+                batching.change(claimed("t" + i), record -> Transitions.markSucceeded(record, store.now(), "1"));
             }
             proceed.complete(null);
 
             assertThat(batching.close(Duration.ofSeconds(20))).isTrue();
         }
-        Mockito.verify(observed).replace(Mockito.argThat((List<TaskRecord> batch) -> batch.size() == 50));
+        Mockito.verify(observed).succeed(Mockito.argThat((List<TaskRecord> batch) -> batch.size() == 50));
     }
 
     @Test
@@ -224,13 +229,13 @@ class ChangeWriterTest {
         assertThat(get(written)).isEqualTo(WriteResult.WRITTEN);
     }
 
-    /** Simulates a locked row. */
     @Test
     void aLockedTaskDoesNotBlockTheOthers() throws Exception {
-        flaky.lock("a");
+        ClaimedTask locked = claimed("a");
+        Connection lock = stores.lock("a");
         flaky.set(NetworkState.DISCONNECTED);
         List<CompletableFuture<WriteResult>> others = new ArrayList<>();
-        CompletableFuture<WriteResult> never = start(claimed("a"));
+        CompletableFuture<WriteResult> never = succeed(locked);
         for (String id : List.of("b", "c", "d")) {
             others.add(start(claimed(id)));
         }
@@ -242,7 +247,7 @@ class ChangeWriterTest {
         assertThat(get(start(claimed("e")))).isEqualTo(WriteResult.WRITTEN);
         assertThat(never).isNotDone();
 
-        flaky.unlock();
+        lock.close();
         assertThat(writer.close(Duration.ofSeconds(20))).isTrue();
         assertThat(get(never)).isEqualTo(WriteResult.WRITTEN);
     }

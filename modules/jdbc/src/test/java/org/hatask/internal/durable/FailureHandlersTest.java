@@ -71,8 +71,7 @@ class FailureHandlersTest {
                         defaultHandler),
                 new ClusterState(aNode("n1", "i1").build(), Runnable::run),
                 Tasks.CODEC,
-                () -> "h" + lastId.incrementAndGet(),
-                task -> {});
+                () -> "h" + lastId.incrementAndGet());
     }
 
     private TaskRecord submit(FailureHandlers node, String arguments) {
@@ -95,7 +94,7 @@ class FailureHandlersTest {
     }
 
     private TaskRecord change(FailureHandlers node, TaskRecord task, UnaryOperator<TaskRecord> step) {
-        node.replace(List.of(task), List.of(step.apply(task)));
+        store.change(List.of(task.id()), stored -> stored.equals(task) ? step.apply(stored) : stored, node::handlerFor);
         return store.find(List.of(task.id())).get(0);
     }
 

@@ -257,17 +257,17 @@ class TaskSupervisorTest {
 
     /** Simulates a locked row. */
     @Test
-    void lockedTaskBlocksNeitherRecoveryNorExpiryOfOtherTasks() {
+    void lockedTaskBlocksNeitherRecoveryNorExpiryOfOtherTasks() throws Exception {
         for (String id : List.of("t1", "t2", "t3")) {
             running(id, 1);
         }
         store.submit(List.of(TaskRecord.submitted(
                 "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
         clock.ahead = Duration.ofMillis(10);
-        TaskStore locked = new FlakyStore(store).lock("t2").store();
+        stores.lock("t2");
         TaskSupervisor other = new TaskSupervisor(
-                locked,
-                EngineInternals.writer(locked),
+                store,
+                EngineInternals.writer(store),
                 lease,
                 System::nanoTime,
                 events::add,
@@ -276,7 +276,7 @@ class TaskSupervisorTest {
         store.release(workerOf(OTHER));
 
         other.supervise();
-        new Housekeeper(locked, EngineInternals.writer(locked), lease, RETENTION, System::nanoTime).runRound();
+        new Housekeeper(store, EngineInternals.writer(store), lease, RETENTION, System::nanoTime).runRound();
 
         assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
         assertThat(task("t2").state()).isEqualTo(TaskState.RUNNING);

@@ -53,6 +53,9 @@ final class HaTaskQueue implements LimitedQueue {
             }
             return Proxy.newProxyInstance(
                     getClass().getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("reserved")) {
+                            return proxy;
+                        }
                         long start = System.nanoTime();
                         Object result = AopUtils.invokeJoinpointUsingReflection(
                                 bean, method, arguments == null ? new Object[0] : arguments);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.hatask.HaTask;
 import org.hatask.NodeLoss;
@@ -178,7 +179,7 @@ public final class SimulatedSchedule {
                     this::checkLease);
             supervisor = new TaskSupervisor(
                     workerStore,
-                    (before, after) -> workerStore.replace(after),
+                    EngineInternals.writer(workerStore),
                     lease,
                     process::nanoTime,
                     event -> {},
@@ -271,13 +272,13 @@ public final class SimulatedSchedule {
 
         private void write(TaskRecord ended, boolean succeeded) {
             try {
-                List<Boolean> written = workerStore.replace(workerStore.find(List.of(ended.id())).stream()
-                        .filter(kept -> kept.isHeldBy(ended.lease().worker()) && kept.attempt() == ended.attempt())
-                        .map(kept -> succeeded
-                                ? Transitions.markSucceeded(kept, store.now(), "null")
-                                : Transitions.markInterrupted(kept, store.now(), "lease expired"))
-                        .toList());
-                if (succeeded && written.contains(true)) {
+                UnaryOperator<TaskRecord> step = kept -> succeeded
+                        ? Transitions.markSucceeded(kept, store.now(), "null")
+                        : Transitions.markInterrupted(kept, store.now(), "lease expired");
+                boolean written = workerStore
+                        .change(ended.id(), kept -> kept.hasClaimOf(ended) ? step.apply(kept) : kept)
+                        .isPresent();
+                if (succeeded && written) {
                     unfinished = null;
                 }
             } catch (StoreUnavailableException e) {

@@ -18,9 +18,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.Schedule;
@@ -118,6 +121,19 @@ final class SimulatedTaskStore {
                         0,
                         request.tasks().get(task.task()).onNodeLoss())))
                 .toList();
+    }
+
+    public List<TaskChange> change(
+            Collection<String> ids,
+            UnaryOperator<TaskRecord> rule,
+            Function<TaskChange, Optional<TaskRecord>> handlers) {
+        return ids.stream().flatMap(id -> change(id, rule).stream()).toList();
+    }
+
+    public Optional<TaskChange> change(String id, UnaryOperator<TaskRecord> rule) {
+        TaskRecord before = tasks.get(id);
+        TaskRecord after = before == null ? null : rule.apply(before);
+        return after == before ? Optional.empty() : Optional.of(new TaskChange(before, put(after)));
     }
 
     public List<Boolean> replace(List<TaskRecord> changed) {

@@ -7,6 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.hatask.BatchState;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.schedule.ScheduleStore;
@@ -14,9 +16,8 @@ import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores durable tasks and schedules. The implementation is in the JDBC module. HA Task (the engine) makes every
- * decision about a task and writes the result as a new {@link TaskRecord}. The store only provides optimistic locking:
- * see {@link #replace(List)}.
+ * Stores durable tasks and schedules. The implementation is in the JDBC module. The rules for changes of a task are in the
+ * engine, and the store applies them under a row lock.
  *
  * <p>A <em>task</em> is here one stored call, and its <em>name</em> identifies the method.
  * A <em>worker</em> is the registration under which a node, master or not, executes tasks. A
@@ -32,6 +33,12 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the time of the store's clock, in whole milliseconds. All times in records are written and compared by this clock. */
     Instant now();
+
+    /**
+     * Returns a view of this store that uses reserved connections. Claims, outcomes and task recovery use this view, so that they never
+     * wait behind the application's submissions or an operator's queries. The view is closed with this store.
+     */
+    TaskStore reserved();
 
     /** Returns whether the record is within the store's size limit for one task. Must not block. */
     boolean fits(TaskRecord record);
@@ -67,6 +74,37 @@ public interface TaskStore extends AutoCloseable {
      * @return whether each task was replaced, in the same order
      */
     List<Boolean> replace(List<TaskRecord> changed);
+
+    /**
+     * Stores successes without reading the tasks. Skips a task if its claim has ended, its cancellation was requested or its row is
+     * locked. A repeated call therefore changes nothing.
+     *
+     * @param succeeded SUCCEEDED records with different ids
+     * @return the ids of the written tasks
+     */
+    Set<String> succeed(List<TaskRecord> succeeded);
+
+    /**
+     * Locks the tasks, applies the rule to each, and writes what has changed, in one transaction of the store. Skips the tasks whose rows
+     * are locked. Succeeded and cancelled tasks never change.
+     *
+     * @param rule returns its argument to change nothing. May run again after a rollback, and may call no method of the store but {@link
+     *     #now} and {@link #fits}
+     * @param handlers returns a new task without an idempotency key, which is stored together with the change and regardless of its size
+     * @return the stored changes
+     */
+    List<TaskChange> change(
+            Collection<String> ids,
+            UnaryOperator<TaskRecord> rule,
+            Function<TaskChange, Optional<TaskRecord>> handlers);
+
+    /** Changes tasks with a rule that fails no task, and skips locked rows. */
+    default List<TaskChange> change(Collection<String> ids, UnaryOperator<TaskRecord> rule) {
+        return change(ids, rule, change -> Optional.empty());
+    }
+
+    /** Changes one task with a rule that does not fail the task, and waits if its row is locked. */
+    Optional<TaskChange> change(String id, UnaryOperator<TaskRecord> rule);
 
     // Workers
 
@@ -153,18 +191,6 @@ public interface TaskStore extends AutoCloseable {
      * @param override null to restore the declared values
      */
     void overrideLimit(String name, @Nullable LimitOverride override);
-
-    // Failure handlers
-
-    /**
-     * Works like {@link #replace(List)}, and stores a new task together with some of the changes. The new task is stored if and only if
-     * its change is stored, even if the process dies during the call. Never joins a transaction of the application.
-     *
-     * @param changed records with different ids
-     * @param handlers the new tasks, by the id of the changed task. They have version 0, new ids and no idempotency key, and are stored
-     *     regardless of their size
-     */
-    List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers);
 
     // Batches
 
@@ -274,6 +300,10 @@ public interface TaskStore extends AutoCloseable {
      * @return whether more may be left to do
      */
     boolean runMaintenance();
+
+    /** Returns the current blocker or null, and adapts the store's scans to the result. Called every few seconds. */
+    @Nullable
+    CleanupBlocker checkCleanup();
 
     /**
      * Does a small batch of the background work for encryption keys. The work has two parts: counting the tasks that

@@ -117,7 +117,7 @@ final class Scheduler {
             schedule = store.resolve(key).orElse(null);
         }
         if (schedule != null && !key.isDeclared() && !schedule.isActive() && schedule.run() == null) {
-            unresolvedFailure(schedule).ifPresent(failed -> tasks.replace(List.of(resolve(failed))));
+            unresolvedFailure(schedule).ifPresent(failed -> tasks.change(failed.id(), this::resolve));
             store.delete(schedule);
             return Optional.empty();
         }
@@ -169,6 +169,9 @@ final class Scheduler {
 
     /** Resolves the failure of a run. A parked run is cancelled, because retention deletes only finished tasks. */
     TaskRecord resolve(TaskRecord failed) {
+        if (failed.failedAt() == null) {
+            return failed;
+        }
         return failed.state() == TaskState.PARKED
                 ? Transitions.cancel(failed, tasks.now())
                 : Transitions.dismissFailure(failed);

@@ -24,6 +24,7 @@ import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
@@ -156,19 +157,20 @@ public final class Schedules {
             throw new IllegalArgumentException("The time " + time + " is in the future; the current time is " + now
                     + ". Give a past time, or omit the time.");
         }
+        Set<String> paused = tasks.paused();
         return change(
                 task,
                 id,
                 schedule -> schedule.run() == null
                         ? scheduler.submit(schedule, Schedule.RunKind.EXTRA, time != null ? time : now)
-                        : changeRun(schedule.run(), run -> continueNow(run, time)));
+                        : changeRun(schedule.run(), run -> continueNow(run, time, paused)));
     }
 
-    private TaskRecord continueNow(TaskRecord run, @Nullable Instant time) {
+    private TaskRecord continueNow(TaskRecord run, @Nullable Instant time, Set<String> paused) {
         if (time == null && Transitions.isWaiting(run)) {
             return Transitions.withDueTime(run, tasks.now());
         }
-        String waits = isPaused(run.task(), tasks.paused()) ? "waits until the task is resumed" : "waits to start";
+        String waits = isPaused(run.task(), paused) ? "waits until the task is resumed" : "waits to start";
         throw new IllegalStateException("The run for " + RunHistory.scheduledFor(run) + " "
                 + (run.state() == TaskState.RUNNING ? "is in progress" : waits)
                 + ", and runs do not overlap. Try again when that run has finished.");
@@ -189,36 +191,27 @@ public final class Schedules {
     }
 
     private boolean changeRun(Schedule.CurrentRun current, UnaryOperator<TaskRecord> step) {
-        return scheduler
-                .find(current.id())
-                .filter(run -> run.state().isOpen())
-                .map(step)
-                .map(this::write)
-                .orElse(false);
+        return write(current.id(), run -> run.state().isOpen() ? step.apply(run) : run);
     }
 
-    private boolean write(TaskRecord run) {
-        boolean written = tasks.replace(List.of(run)).get(0);
-        if (written) {
-            node.onChanged().accept(run);
-        }
-        return written;
+    private boolean write(String runId, UnaryOperator<TaskRecord> rule) {
+        Optional<TaskRecord> changed = tasks.change(runId, rule).map(TaskChange::after);
+        changed.ifPresent(node.onChanged());
+        return changed.isPresent();
     }
 
     /** Dismisses the unresolved failure of one schedule, if it has one. */
     public Optional<HaSchedule> dismiss(String task, String id) {
         return change(task, id, schedule -> scheduler
                 .unresolvedFailure(schedule)
-                .map(scheduler::resolve)
-                .map(this::write)
+                .map(run -> write(run.id(), scheduler::resolve))
                 .orElse(true));
     }
 
     /** Dismisses the failed runs of all schedules of a task, and returns their number. */
     public int dismissAll(String task) {
         return (int) failedRuns(task)
-                .flatMap(summary -> scheduler.find(summary.id()).stream())
-                .filter(run -> run.failedAt() != null && write(scheduler.resolve(run)))
+                .filter(run -> write(run.id(), scheduler::resolve))
                 .count();
     }
 

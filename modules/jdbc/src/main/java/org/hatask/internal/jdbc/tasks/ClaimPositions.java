@@ -9,10 +9,10 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.ScanBudget;
 import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskRecord;
 
 /**

@@ -12,12 +12,14 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
@@ -155,6 +157,18 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                 .filter(column -> column.name.equals(name))
                 .findFirst()
                 .orElseThrow();
+    }
+
+    /** Returns the columns that must be written for a change. */
+    static List<Column> changedBy(TaskChange change) {
+        Predicate<Column> differs =
+                column -> !Objects.equals(column.value.apply(change.before()), column.value.apply(change.after()));
+        // All encrypted values are bound to the authenticated columns.
+        return !boundTo(change.before()).equals(boundTo(change.after()))
+                ? UPDATED_COLUMNS
+                : UPDATED_COLUMNS.stream()
+                        .filter(differs.or(column -> column.name.equals("version")))
+                        .toList();
     }
 
     private static Column text(String name, Function<TaskRecord, @Nullable Object> value) {

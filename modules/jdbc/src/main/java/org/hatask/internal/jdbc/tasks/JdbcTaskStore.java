@@ -11,15 +11,15 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.BatchState;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.CleanupBlocker;
 import org.hatask.internal.durable.PayloadLimit;
-import org.hatask.internal.durable.ReservedConnections;
 import org.hatask.internal.durable.ScanBudget;
 import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.ActivityRecord;
@@ -27,8 +27,10 @@ import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchRecord;
 import org.hatask.internal.durable.model.ChildCounts;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -60,7 +62,7 @@ import org.springframework.beans.factory.InitializingBean;
  * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. All times are
  * from the database's clock.
  */
-public final class JdbcTaskStore implements TaskStore, ReservedConnections, CleanupBlocker.Check, InitializingBean {
+public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskStore.class);
 
@@ -340,12 +342,26 @@ public final class JdbcTaskStore implements TaskStore, ReservedConnections, Clea
 
     @Override
     public List<Boolean> replace(List<TaskRecord> changed) {
-        return updates.replace(changed, Map.of());
+        return connections.runInTransaction(session -> updates.replaceEach(session, changed));
     }
 
     @Override
-    public List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
-        return updates.replace(changed, handlers);
+    public Set<String> succeed(List<TaskRecord> succeeded) {
+        return succeeded.isEmpty() ? Set.of() : updates.succeed(succeeded);
+    }
+
+    @Override
+    public List<TaskChange> change(
+            Collection<String> ids,
+            UnaryOperator<TaskRecord> rule,
+            Function<TaskChange, Optional<TaskRecord>> handlers) {
+        return ids.isEmpty() ? List.of() : updates.change(ids, TaskUpdates.IfLocked.SKIP, rule, handlers);
+    }
+
+    @Override
+    public Optional<TaskChange> change(String id, UnaryOperator<TaskRecord> rule) {
+        return updates.change(List.of(id), TaskUpdates.IfLocked.WAIT, rule, change -> Optional.empty()).stream()
+                .findFirst();
     }
 
     // Workers

@@ -9,11 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 
 /**
- * Moves succeeded and cancelled tasks to the history table, and deletes finished tasks after the retention period.
+ * Deletes finished tasks after the retention period.
  * The separate history table keeps the task table small, which keeps claims fast. The statements are templates with the
  * placeholders of {@link TaskTables}. Thread-safe.
  */
@@ -50,11 +49,8 @@ record TaskHistory(TaskStoreConnections connections) {
     private static final String LOCK_EXPIRED_IN_HISTORY =
             LOCK_OLDEST.formatted("{history}", "history_ended", "{filter state <> 'QUARANTINED'}", "cluster");
 
-    private static final String COPY =
-            "INSERT INTO {history} ({columns}) SELECT {columns} FROM {tasks} {primaryKey} WHERE id IN (:ids)";
-
     // One id per statement: for a list, MariaDB would scan a small table, and a DELETE accepts no index hint.
-    private static final String DELETE = "DELETE FROM {tasks} WHERE id = :id";
+    static final String DELETE = "DELETE FROM {tasks} WHERE id = :id";
     private static final String DELETE_FROM_HISTORY = "DELETE FROM {history} WHERE id = :id";
 
     /** Keeps a key that a {@link TaskReplacement} has passed on to another task. */
@@ -64,18 +60,6 @@ record TaskHistory(TaskStoreConnections connections) {
     /** Returns whether the tasks in this state are in the history table. They never change again. */
     static boolean holds(TaskState state) {
         return state == TaskState.SUCCEEDED || state == TaskState.CANCELLED;
-    }
-
-    /** Moves the succeeded and cancelled ones among the tasks that this transaction has written. */
-    static void move(SqlSession session, List<TaskRecord> written) throws SQLException {
-        List<String> ids = written.stream()
-                .filter(task -> holds(task.state()))
-                .map(TaskRecord::id)
-                .toList();
-        for (List<String> part : SqlSession.partition(ids)) {
-            session.update(COPY, Map.of("ids", part));
-        }
-        session.batch(DELETE, ids, id -> Map.of("id", id));
     }
 
     /** Deletes tasks that finished before the time, and their idempotency keys. Returns the number of tasks. */

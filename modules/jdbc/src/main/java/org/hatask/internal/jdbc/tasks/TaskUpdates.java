@@ -2,229 +2,234 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.Comparator;
+import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 
 /**
- * Writes changed tasks in batches, with optimistic locking. A task is written only if its row still has the version
- * that was read. Succeeded and cancelled tasks move to the {@linkplain TaskHistory history table}.
- * The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
+ * Changes stored tasks. A success is written on the condition that its claim still holds. Every other change locks the row, applies a rule
+ * and writes the columns that differ. A succeeded or cancelled task moves to the history table in the same transaction. The statements
+ * are templates with the placeholders of {@link TaskTables}. Thread-safe.
  */
 record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
-    /** Expects the parameters from {@link Column#values}. */
     static final String UPDATE = update(Column.UPDATED_COLUMNS);
 
-    /** Locks the rows and reads their versions. {@code {primaryKey}} is an index hint for MySQL. */
-    private static final String LOCK_VERSIONS =
-            "SELECT id, version FROM {tasks} {primaryKey} WHERE id IN (:ids) ORDER BY id FOR UPDATE";
-
-    /**
-     * A FROM item that turns the array parameters of {@link Column#arrays} into a table {@code c}, with one row per
-     * changed task.
-     */
-    private static final String CHANGES = "unnest(CAST(:id AS text[]), CAST(:oldVersion AS int8[]), "
-            + Column.join(Column.UPDATED_COLUMNS, Column::arrayParameter) + ") AS c (task_id, old_version, "
-            + Column.join(Column.UPDATED_COLUMNS, Column::name) + ")";
-
-    /**
-     * The last FROM item and the WHERE clause that join each change {@code c} with its stored row {@code t}, if that
-     * row still has the expected version. The subquery {@code k} finds the physical address ({@code ctid}) of the row.
-     * {@code OFFSET 0} keeps PostgreSQL from merging the subquery into a join with another order.
-     */
-    private static final String JOIN_ROW_WITH_EXPECTED_VERSION = """
-            -- Finds the rows one by one through the primary key, in the order of the changes, which prevents deadlocks.
-            LATERAL (SELECT ctid FROM {tasks} WHERE id = c.task_id AND version = c.old_version OFFSET 0) k
-            -- The row version is compared again, because PostgreSQL releases before November 2025 do not recheck the ctid
-            -- after a concurrent update (fixed by the commit "Add missing EPQ recheck for TID Scan").
-            WHERE t.ctid = k.ctid AND t.version = c.old_version
+    private static final String LOCK = """
+            SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
+            WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} ORDER BY id {lock}
             """;
 
-    private static final String UPDATE_ALL_IN_POSTGRESQL = "UPDATE {tasks} t SET %s FROM %s, %s RETURNING t.id"
-            .formatted(
-                    Column.join(Column.UPDATED_COLUMNS, column -> column.name() + " = c." + column.name()),
-                    CHANGES,
-                    JOIN_ROW_WITH_EXPECTED_VERSION);
+    private static final String LOCK_CLAIMS = """
+            SELECT id, claim_no FROM {tasks} {primaryKey}
+            WHERE id IN (:ids) AND {filter state = 'RUNNING' AND NOT cancel_requested} ORDER BY id {lock}
+            """;
 
-    /** Deletes finished tasks from the task table, and inserts them into the history with their new values. */
-    private static final String FINISH_ALL_IN_POSTGRESQL = """
-            WITH c AS (SELECT * FROM %s),
-                 ended AS (DELETE FROM {tasks} t USING c, %s RETURNING t.*)
-            INSERT INTO {history} ({columns})
-            SELECT ended.cluster, %s FROM ended JOIN c ON c.task_id = ended.id
+    private static final String INSERT_INTO_HISTORY = "INSERT INTO {history} (cluster, %s) VALUES ({cluster}, %s)"
+            .formatted(
+                    Column.join(Column.IN_HISTORY, Column::name),
+                    Column.join(Column.IN_HISTORY, column -> ":" + column.name()));
+
+    /** The columns that identify a claim, and those that a success changes. */
+    private static final List<Column> SUCCESS_COLUMNS = Stream.of(
+                    "id",
+                    "claim_no",
+                    "version",
+                    "state",
+                    "ended_at",
+                    "failed_at",
+                    "attempts",
+                    "progress",
+                    "checkpoint",
+                    "result",
+                    "failure")
+            .map(Column::named)
+            .toList();
+
+    /** Turns the array parameters into the table {@code s}, and moves its tasks to the history. */
+    private static final String SUCCEED_IN_POSTGRESQL = """
+            WITH s (%s) AS (SELECT * FROM unnest(%s)),
+            ended AS (
+                DELETE FROM {tasks} WHERE id = ANY (ARRAY(
+                    SELECT held.id FROM s, LATERAL (
+                        SELECT id FROM {tasks}
+                        WHERE id = s.id AND {filter claim_no = s.claim_no AND state = 'RUNNING' AND NOT cancel_requested} {lock}) held))
+                RETURNING *)
+            INSERT INTO {history} (cluster, %s)
+            SELECT ended.cluster, %s FROM ended JOIN s ON s.id = ended.id
             RETURNING id
             """.formatted(
-                    CHANGES, JOIN_ROW_WITH_EXPECTED_VERSION, Column.join(Column.IN_HISTORY, TaskUpdates::newestValue));
+            Column.join(SUCCESS_COLUMNS, Column::name),
+            Column.join(SUCCESS_COLUMNS, Column::arrayParameter),
+            Column.join(Column.IN_HISTORY, Column::name),
+            Column.join(
+                    Column.IN_HISTORY, column -> (SUCCESS_COLUMNS.contains(column) ? "s." : "ended.") + column.name()));
 
-    /** Returns the statement that writes these columns of one task, if its row still has the version that was read. */
+    /** What a statement does with a row that another transaction has locked. */
+    enum IfLocked {
+        WAIT,
+        SKIP;
+
+        private String in(String sql) {
+            return sql.replace("{lock}", this == WAIT ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED");
+        }
+    }
+
+    /** Returns the statement that writes these columns of a locked task. Expects the parameters from {@link Column#values}. */
     static String update(List<Column> columns) {
         return "UPDATE {tasks} SET " + Column.join(columns, column -> column.name() + " = :" + column.name())
-                + " WHERE id = :id AND version = :oldVersion";
+                + " WHERE id = :id";
     }
 
-    private static String newestValue(Column column) {
-        return (Column.UPDATED_COLUMNS.contains(column) ? "c." : "ended.") + column.name();
+    /** Implements {@link TaskStore#succeed}. */
+    Set<String> succeed(List<TaskRecord> tasks) {
+        SqlCallback<SqlSession, Set<String>> work = session -> succeed(session, tasks, IfLocked.SKIP);
+        return withoutDuplicates(
+                ids(tasks),
+                () -> connections.database() == Database.POSTGRESQL
+                        ? connections.runReadCommitted(work)
+                        : connections.runInTransaction(work));
     }
 
-    /**
-     * Writes the tasks, and returns for each task whether the version check passed.
-     *
-     * @param handlers the tasks to insert with the changes that pass the check, by the id of the changed task
-     */
-    List<Boolean> replace(List<TaskRecord> changed, Map<String, TaskRecord> handlers) {
-        if (changed.isEmpty()) {
-            return List.of();
+    /** Stores successes in the given transaction, and returns the ids of the written tasks. */
+    Set<String> succeed(SqlSession session, List<TaskRecord> tasks, IfLocked ifLocked) throws SQLException {
+        if (session.database() == Database.POSTGRESQL) {
+            return Set.copyOf(session.query(
+                    ifLocked.in(SUCCEED_IN_POSTGRESQL),
+                    Column.arrays(SUCCESS_COLUMNS, tasks, connections.encryptedColumns()),
+                    row -> row.getString("id")));
         }
-        // All nodes lock rows in the order of their ids. Several changes of one task keep their order.
-        List<Integer> order = IntStream.range(0, changed.size())
-                .boxed()
-                .sorted(Comparator.comparing(i -> changed.get(i).id()))
+        Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(
+                ifLocked.in(LOCK_CLAIMS),
+                Map.of("ids", ids(tasks)),
+                row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
+        List<TaskRecord> held = tasks.stream()
+                .filter(task -> claims.contains(Map.entry(task.id(), task.claimNo())))
                 .toList();
-        List<TaskRecord> sorted = order.stream().map(changed::get).toList();
-        List<Boolean> written;
-        try {
-            written = writeToTaskTable(sorted, handlers);
-        } catch (TaskStoreException e) {
-            // Rethrows the exception, unless the history already has a row with the id of a task.
-            Set<String> duplicates = quarantine.quarantineDuplicates(() -> distinctIds(sorted), e);
-            written = writeToTaskTable(
-                    sorted.stream()
-                            .map(task -> duplicates.contains(task.id()) ? task.summary() : task)
-                            .toList(),
-                    handlers);
-        }
-        Boolean[] results = new Boolean[sorted.size()];
-        for (int i = 0; i < results.length; i++) {
-            results[order.get(i)] = written.get(i);
-        }
-        return List.of(results);
+        moveToHistory(session, held, connections);
+        return Set.copyOf(ids(held));
     }
 
-    /**
-     * Writes the tasks in the given transaction, and skips those with an outdated version.
-     *
-     * @return whether all tasks were written
-     */
-    boolean replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
-        List<TaskRecord> sorted =
-                changed.stream().sorted(Comparator.comparing(TaskRecord::id)).toList();
-        LaneSignals.write(session, sorted, connections.encryptedColumns());
-        return !lockAndUpdate(session, sorted).contains(false);
+    /** Implements {@link TaskStore#change(Collection, UnaryOperator, Function)}. */
+    List<TaskChange> change(
+            Collection<String> ids,
+            IfLocked ifLocked,
+            UnaryOperator<TaskRecord> rule,
+            Function<TaskChange, Optional<TaskRecord>> handlers) {
+        return withoutDuplicates(
+                ids,
+                () -> connections.runInTransaction(session -> {
+                    List<TaskChange> changes = change(session, ids, ifLocked, rule);
+                    List<TaskRecord> newTasks = changes.stream()
+                            .map(handlers)
+                            .flatMap(Optional::stream)
+                            .toList();
+                    if (!newTasks.isEmpty()) {
+                        new TaskInsertion(newTasks, connections.encryptedColumns(), owners -> List.of()).write(session);
+                    }
+                    return changes;
+                }));
     }
 
-    private List<Boolean> writeToTaskTable(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
-        // One statement can change a row only once, so the PostgreSQL statements need a batch without repeated ids.
-        if (connections.database() == Database.POSTGRESQL && distinctIds(sorted).size() == sorted.size()) {
-            Set<String> written = updateInPostgreSql(sorted, handlers);
-            return sorted.stream().map(task -> written.contains(task.id())).toList();
-        }
-        return write(sorted, false, session -> {
-            List<Boolean> written = lockAndUpdate(session, sorted);
-            insertHandlers(
-                    session,
-                    handlers,
-                    IntStream.range(0, sorted.size()).filter(written::get).mapToObj(i -> sorted.get(i)
-                            .id()));
-            return written;
-        });
-    }
-
-    private void insertHandlers(SqlSession session, Map<String, TaskRecord> handlers, Stream<String> writtenIds)
+    /** Applies a rule to tasks in the given transaction. Skips corrupt rows, which the next read quarantines. */
+    List<TaskChange> change(
+            SqlSession session, Collection<String> ids, IfLocked ifLocked, UnaryOperator<TaskRecord> rule)
             throws SQLException {
-        List<TaskRecord> tasks =
-                writtenIds.map(handlers::get).filter(Objects::nonNull).toList();
-        if (!tasks.isEmpty()) {
-            new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+        TaskRows locked = new TaskRows(session, connections.encryptedColumns());
+        // All nodes lock rows in the order of their ids, which prevents deadlocks.
+        for (List<String> part :
+                SqlSession.partition(ids.stream().distinct().sorted().toList())) {
+            locked.select(ifLocked.in(LOCK), Map.of("ids", part));
         }
+        return changeLocked(session, locked.tasks(), rule, connections);
     }
 
-    /** Runs the statements that write the tasks, and inserts the {@linkplain LaneSignals signals} of the tasks in the same transaction. */
-    private <T> T write(List<TaskRecord> tasks, boolean isOneStatement, SqlCallback<SqlSession, T> statements) {
-        if (isOneStatement && tasks.stream().noneMatch(Lane::isWokenBy)) {
-            return connections.runReadCommitted(statements);
-        }
-        return connections.runInTransaction(session -> {
-            LaneSignals.write(session, tasks, connections.encryptedColumns());
-            return statements.run(session);
-        });
+    /** Writes changes that were derived from an earlier read, except for tasks that differ by now. Returns whether all were written. */
+    boolean writeIfUnchanged(SqlSession session, List<TaskChange> changes) throws SQLException {
+        Map<TaskRecord, TaskRecord> next = new HashMap<>();
+        changes.forEach(change -> next.put(change.before(), change.after()));
+        return change(session, ids(next.keySet()), IfLocked.SKIP, stored -> next.getOrDefault(stored, stored))
+                        .size()
+                == next.size();
     }
 
-    /** Compares the versions under a lock, because the drivers of MySQL and MariaDB may not report the counts of a batch. */
-    private List<Boolean> lockAndUpdate(SqlSession session, List<TaskRecord> sorted) throws SQLException {
-        Map<String, Long> versions = new HashMap<>();
-        for (List<String> batch : SqlSession.partition(distinctIds(sorted))) {
-            session.query(
-                            LOCK_VERSIONS,
-                            Map.of("ids", batch),
-                            row -> Map.entry(row.getString("id"), row.getLong("version")))
-                    .forEach(row -> versions.put(row.getKey(), row.getValue()));
-        }
-        List<Boolean> written = new ArrayList<>();
-        List<TaskRecord> matching = new ArrayList<>();
-        for (TaskRecord task : sorted) {
-            // Also increments the version in the map, for a later change of the same task in this batch.
-            boolean matches = versions.replace(task.id(), task.version(), task.version() + 1);
-            written.add(matches);
-            if (matches) {
-                matching.add(task);
+    boolean replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
+        return !replaceEach(session, changed).contains(false);
+    }
+
+    List<Boolean> replaceEach(SqlSession session, List<TaskRecord> changed) throws SQLException {
+        List<TaskChange> changes = change(session, ids(changed), IfLocked.WAIT, stored -> changed.stream()
+                .filter(task -> task.id().equals(stored.id()) && task.version() == stored.version())
+                .findFirst()
+                .orElse(stored));
+        return changed.stream()
+                .map(task -> changes.stream().anyMatch(change -> change.after() == task))
+                .toList();
+    }
+
+    /** Applies a rule to tasks that the transaction has already locked and read. */
+    static List<TaskChange> changeLocked(
+            SqlSession session,
+            List<TaskRecord> locked,
+            UnaryOperator<TaskRecord> rule,
+            TaskStoreConnections connections)
+            throws SQLException {
+        List<TaskChange> changes = locked.stream()
+                .map(task -> new TaskChange(task, rule.apply(task)))
+                .filter(change -> change.after() != change.before())
+                .toList();
+        List<TaskRecord> finished = new ArrayList<>();
+        Map<List<Column>, List<TaskRecord>> byColumns = new HashMap<>();
+        for (TaskChange change : changes) {
+            TaskRecord task = change.after();
+            if (TaskHistory.holds(task.state())) {
+                finished.add(task);
+            } else {
+                byColumns
+                        .computeIfAbsent(Column.changedBy(change), columns -> new ArrayList<>())
+                        .add(task);
             }
         }
-        session.batch(UPDATE, matching, this::values);
-        TaskHistory.move(session, matching);
-        return written;
-    }
-
-    /**
-     * Updates all open tasks in one statement, and moves all finished tasks to the history in another. Two statements
-     * are much cheaper than one statement per task. Returns the ids of the written tasks.
-     */
-    private Set<String> updateInPostgreSql(List<TaskRecord> sorted, Map<String, TaskRecord> handlers) {
-        List<TaskRecord> finished = new ArrayList<>();
-        List<TaskRecord> open = new ArrayList<>();
-        sorted.forEach(task -> (TaskHistory.holds(task.state()) ? finished : open).add(task));
-        return updateAndFinish(open, finished, handlers);
-    }
-
-    private Set<String> updateAndFinish(
-            List<TaskRecord> open, List<TaskRecord> finished, Map<String, TaskRecord> handlers) {
-        SqlCallback<SqlSession, Set<String>> bothStatements = session -> {
-            Set<String> written = new HashSet<>(executeWithArrays(session, UPDATE_ALL_IN_POSTGRESQL, open));
-            written.addAll(executeWithArrays(session, FINISH_ALL_IN_POSTGRESQL, finished));
-            insertHandlers(session, handlers, written.stream());
-            return written;
-        };
-        List<TaskRecord> all = Stream.concat(open.stream(), finished.stream()).toList();
-        return write(all, handlers.isEmpty() && (finished.isEmpty() || open.isEmpty()), bothStatements);
-    }
-
-    private List<String> executeWithArrays(SqlSession session, String sql, List<TaskRecord> tasks) throws SQLException {
-        if (tasks.isEmpty()) {
-            return List.of();
+        byColumns.remove(List.<Column>of());
+        for (Map.Entry<List<Column>, List<TaskRecord>> group : byColumns.entrySet()) {
+            session.batch(update(group.getKey()), group.getValue(), task -> connections.values(group.getKey(), task));
         }
-        return session.query(
-                sql,
-                Column.arrays(Column.UPDATED_COLUMNS, tasks, connections.encryptedColumns()),
-                row -> row.getString("id"));
+        moveToHistory(session, finished, connections);
+        LaneSignals.write(session, changes.stream().map(TaskChange::after).toList(), connections.encryptedColumns());
+        return changes;
     }
 
-    private Map<String, ?> values(TaskRecord task) {
-        return connections.values(Column.UPDATED_COLUMNS, task);
+    private static void moveToHistory(SqlSession session, List<TaskRecord> tasks, TaskStoreConnections connections)
+            throws SQLException {
+        session.batch(INSERT_INTO_HISTORY, tasks, task -> connections.values(Column.IN_HISTORY, task));
+        session.batch(TaskHistory.DELETE, tasks, task -> Map.of("id", task.id()));
     }
 
-    private static List<String> distinctIds(List<TaskRecord> tasks) {
-        return tasks.stream().map(TaskRecord::id).distinct().toList();
+    /** Repeats a write that has failed because the history already has one of the ids, after quarantining such tasks. */
+    private <T> T withoutDuplicates(Collection<String> ids, Supplier<T> write) {
+        try {
+            return write.get();
+        } catch (TaskStoreException e) {
+            quarantine.quarantineDuplicates(() -> List.copyOf(ids), e);
+            return write.get();
+        }
+    }
+
+    private static List<String> ids(Collection<TaskRecord> tasks) {
+        return tasks.stream().map(TaskRecord::id).toList();
     }
 }

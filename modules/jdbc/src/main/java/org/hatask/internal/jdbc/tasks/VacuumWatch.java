@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import org.hatask.internal.durable.CleanupBlocker;
+import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;

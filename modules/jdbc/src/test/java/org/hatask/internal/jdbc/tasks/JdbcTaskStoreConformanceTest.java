@@ -15,7 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.concurrent.CompletableFuture;
@@ -172,8 +172,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord handler = task("alert").build(store);
         store.submit(List.of(handler));
 
-        assertThatThrownBy(() ->
-                        store.replace(List.of(Transitions.markExpired(task, store.now())), Map.of(task.id(), handler)))
+        assertThatThrownBy(() -> store.change(
+                        List.of(task.id()),
+                        stored -> Transitions.markExpired(stored, store.now()),
+                        change -> Optional.of(handler)))
                 .isInstanceOf(TaskStoreException.class);
 
         assertThat(store.find(List.of(task.id()))).containsExactly(task);

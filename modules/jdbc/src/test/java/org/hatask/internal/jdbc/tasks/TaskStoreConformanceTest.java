@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
@@ -313,6 +314,59 @@ public abstract class TaskStoreConformanceTest {
     // Changing
 
     @Test
+    void aSuccessIsWrittenOnceAndOnlyUnderItsClaim() {
+        List<TaskRecord> claimed = Stream.generate(
+                        () -> start(submit(task("mail").build(store))))
+                .limit(4)
+                .toList();
+        List<TaskRecord> successes =
+                claimed.stream().map(task -> succeeded(task, store.now(), "1")).toList();
+        List<TaskRecord> others = List.of(
+                change(cancel(claimed.get(1), store.now())),
+                change(Transitions.release(claimed.get(2), store.now())),
+                start(change(Transitions.release(claimed.get(3), store.now()))));
+
+        assertThat(store.succeed(successes)).containsExactly(claimed.get(0).id());
+        assertThat(store.succeed(successes)).isEmpty();
+
+        assertThat(find(claimed.get(0).id()).withVersion(0))
+                .isEqualTo(successes.get(0).withVersion(0));
+        assertThat(others).allSatisfy(task -> assertThat(find(task.id())).isEqualTo(task));
+    }
+
+    @Test
+    void writesOfSeveralTasksSkipALockedRow() {
+        List<TaskRecord> claimed = Stream.generate(
+                        () -> start(submit(task("mail").build(store))))
+                .limit(3)
+                .toList();
+        List<String> ids = claimed.stream().map(TaskRecord::id).toList();
+        Instant now = store.now();
+
+        // The rule runs while the first row is locked.
+        store.change(ids.get(0), locked -> {
+            assertThat(store.succeed(List.of(succeeded(locked, now, "1"), succeeded(claimed.get(1), now, "1"))))
+                    .containsExactly(ids.get(1));
+            assertThat(store.change(ids, task -> cancel(task, now)))
+                    .extracting(change -> change.after().id())
+                    .containsExactly(ids.get(2));
+            return locked;
+        });
+
+        assertThat(find(ids.get(2)).cancelRequested()).isTrue();
+        assertThat(find(ids.get(0))).isEqualTo(claimed.get(0));
+    }
+
+    @Test
+    void concurrentChangesOfOneTaskAreAllApplied() throws Exception {
+        String id = submit(task("mail").build(store)).id();
+
+        inParallel(8, i -> store.change(id, task -> task.edit(draft -> draft.failures++)));
+
+        assertThat(find(id).failures()).isEqualTo(8);
+    }
+
+    @Test
     void onlyTheNewestVersionCanBeChanged() {
         TaskRecord task = submit(task("mail").build(store));
         TaskRecord cancelled = change(cancel(task, store.now()));
@@ -370,31 +424,22 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aHandlerIsStoredOnlyWithItsChange() {
-        List<TaskRecord> tasks = Stream.generate(() -> start(submit(task("mail").build(store))))
-                .limit(4)
-                .toList();
-        List<TaskRecord> handlers =
-                Stream.generate(() -> task("alert").build(store)).limit(3).toList();
-        change(cancel(tasks.get(1), store.now()));
+        TaskRecord failing = start(submit(task("mail").build(store)));
+        TaskRecord unchanged = start(submit(task("mail").build(store)));
+        Map<String, TaskRecord> handlers = Map.of(
+                failing.id(),
+                task("alert").build(store),
+                unchanged.id(),
+                task("alert").build(store));
 
-        List<Boolean> replaced = store.replace(
-                List.of(
-                        SampleRecords.failedForGood(tasks.get(0), store.now()),
-                        SampleRecords.failedForGood(tasks.get(1), store.now()),
-                        SampleRecords.parked(tasks.get(2), store.now(), "unreadable"),
-                        succeeded(tasks.get(3), store.now(), "1")),
-                Map.of(
-                        tasks.get(0).id(),
-                        handlers.get(0),
-                        tasks.get(1).id(),
-                        handlers.get(1),
-                        tasks.get(2).id(),
-                        handlers.get(2)));
+        store.change(
+                handlers.keySet(),
+                stored -> stored.equals(failing) ? SampleRecords.failedForGood(stored, store.now()) : stored,
+                change -> Optional.of(handlers.get(change.after().id())));
 
-        assertThat(replaced).containsExactly(true, false, true, true);
-        assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
-                .containsExactlyInAnyOrder(
-                        handlers.get(0).withVersion(1), handlers.get(2).withVersion(1));
+        assertThat(find(failing.id()).state()).isEqualTo(TaskState.FAILED);
+        assertThat(store.find(handlers.values().stream().map(TaskRecord::id).toList()))
+                .containsExactly(handlers.get(failing.id()).withVersion(1));
     }
 
     @Test
@@ -403,9 +448,11 @@ public abstract class TaskStoreConformanceTest {
         List<TaskRecord> handlers =
                 Stream.generate(() -> task("alert").build(store)).limit(8).toList();
 
-        List<Boolean> won = inParallel(8, i -> store.replace(
-                        List.of(SampleRecords.expired(task, store.now())), Map.of(task.id(), handlers.get(i)))
-                .get(0));
+        List<Boolean> won = inParallel(8, i -> !store.change(
+                        List.of(task.id()),
+                        stored -> stored.state().isOpen() ? SampleRecords.expired(stored, store.now()) : stored,
+                        change -> Optional.of(handlers.get(i)))
+                .isEmpty());
 
         assertThat(won).containsOnlyOnce(true);
         assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
