@@ -93,6 +93,21 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>org.flywaydb</groupId>
+          <artifactId>flyway-database-postgresql</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.flywaydb</groupId>
+          <artifactId>flyway-mysql</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.liquibase</groupId>
+          <artifactId>liquibase-core</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>com.code-intelligence</groupId>
           <artifactId>jazzer-junit</artifactId>
           <scope>test</scope>

@@ -1,13 +1,5 @@
 -- For H2 and for PostgreSQL.
 
--- As in org/hatask/fence/schema-h2.sql. PostgreSQL does not use the column holder.
-CREATE TABLE IF NOT EXISTS ha_fence (
-    name   VARCHAR(100) NOT NULL PRIMARY KEY,
-    epoch  BIGINT       NOT NULL,
-    passes BIGINT       NOT NULL,
-    holder BIGINT
-);
-
 CREATE TABLE IF NOT EXISTS trade (
     account       VARCHAR(40) NOT NULL,
     trade_number  BIGINT NOT NULL,

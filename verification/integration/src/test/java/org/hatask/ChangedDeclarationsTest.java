@@ -174,7 +174,7 @@ class ChangedDeclarationsTest {
     @BeforeAll
     static void createTables(DatabaseServer postgres) {
         server = postgres;
-        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/fence/schema-postgresql.sql"))
+        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
                 .execute(server.dataSource(""));
         database = new JdbcTemplate(server.dataSource(""));
         database.execute("CREATE TABLE balance AS SELECT 0 AS amount");

@@ -131,7 +131,7 @@ class DurableStopTest {
             JdbcTaskStore real = new JdbcTaskStore(
                     dataSource,
                     new JdbcStoreSettings(
-                            "desk", "ha_task", "shop", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
+                            "desk", "ha_", "shop", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
             real.afterPropertiesSet();
             FlakyStore line = new FlakyStore(real);
             Claims claims = new Claims(line.store());

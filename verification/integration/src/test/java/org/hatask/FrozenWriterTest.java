@@ -113,7 +113,7 @@ class FrozenWriterTest {
     @BeforeAll
     static void createTable(DatabaseServer database) {
         server = database;
-        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/fence/schema-postgresql.sql"))
+        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
                 .execute(server.dataSource(""));
     }
 

@@ -32,8 +32,7 @@ final class StoreInternals {
     static TaskStore newStore() {
         return new JdbcTaskStore(
                 new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1"),
-                new JdbcStoreSettings(
-                        "test", "ha_task", "test", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
+                new JdbcStoreSettings("test", "ha_", "test", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
     }
 
     /** Returns whether the node claims tasks without any override of a limit. */

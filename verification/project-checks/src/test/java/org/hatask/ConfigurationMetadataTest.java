@@ -40,8 +40,7 @@ class ConfigurationMetadataTest {
     /** Properties whose text the application chooses, so that no hint is possible. */
     private static final Set<String> FREE_TEXT = Set.of(
             "ha.cluster",
-            "ha.coordination.table",
-            "ha.fence.table",
+            "ha.jdbc.table-prefix",
             "ha.link.ssl.bundle",
             "ha.node.host",
             "ha.node.id",
@@ -49,7 +48,6 @@ class ConfigurationMetadataTest {
             "ha.node.zone",
             "ha.security.accepted-keys",
             "ha.security.key",
-            "ha.task-store.table",
             "ha.zookeeper.auth",
             "ha.zookeeper.connect-string");
 

@@ -175,9 +175,7 @@ class SamplesTest {
                 .generateUniqueName(true)
                 .build();
         try {
-            new ResourceDatabasePopulator(
-                            new ClassPathResource("org/hatask/fence/schema-h2.sql"),
-                            new ClassPathResource("org/hatask/jdbc/h2/V1__ha_task.sql"))
+            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/h2/V1__ha_task.sql"))
                     .execute(database);
             NamedParameterJdbcTemplate jdbc = new NamedParameterJdbcTemplate(database);
             jdbc.getJdbcTemplate().execute("CREATE ROLE app");

@@ -123,7 +123,7 @@ public class HaCoordinationAutoConfiguration {
                             identity.id(),
                             source.name(),
                             endpoint.address(),
-                            settings.table(),
+                            properties.jdbc().tablePrefix(),
                             settings.sessionTimeout(),
                             properties.jdbc().createsTables()));
         }

@@ -2,6 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import javax.sql.DataSource;
 import org.hatask.HaCluster;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.fence.TableFence;
 import org.hatask.spi.JdbcFence;
 import org.jspecify.annotations.Nullable;
@@ -36,11 +37,10 @@ public class HaFenceAutoConfiguration {
         // Only a standalone node (ha.enabled=false) gets the supplier. Its epochs are unrelated to those of a real
         // cluster, so the fence must recognize them and use NO_CLUSTER instead. In a cluster, the fence uses the epoch
         // of the running task.
-        return (dataSource, table, defaultFenceName) -> new TableFence(
+        return (dataSource, defaultFenceName) -> new TableFence(
                 dataSource,
-                table,
+                new Schema(properties.jdbc().tablePrefix(), properties.jdbc().createsTables()),
                 defaultFenceName,
-                properties.jdbc().createsTables(),
                 properties.enabled() ? null : () -> standaloneEpoch(cluster.getIfAvailable()));
     }
 
@@ -60,9 +60,7 @@ public class HaFenceAutoConfiguration {
             Environment environment,
             ListableBeanFactory beans) {
         return fenceFactory.create(
-                dataSource,
-                properties.fence().table(),
-                ClusterName.of(properties, environment, beans).value());
+                dataSource, ClusterName.of(properties, environment, beans).value());
     }
 
     private static long standaloneEpoch(@Nullable HaCluster cluster) {

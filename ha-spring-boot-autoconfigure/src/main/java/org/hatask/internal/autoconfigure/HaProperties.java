@@ -20,7 +20,7 @@ import org.hatask.internal.durable.WorkerSettings;
 import org.hatask.internal.execute.LimitSettings;
 import org.hatask.internal.execute.TaskOverride;
 import org.hatask.internal.failure.FailureSettings;
-import org.hatask.internal.jdbc.TableName;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.tasks.Encryption;
 import org.hatask.internal.text.Durations;
@@ -50,7 +50,6 @@ import org.springframework.util.unit.DataSize;
  * @param executor threads that execute calls from other nodes
  * @param link connections between nodes
  * @param security keys that authenticate nodes, and the user of tasks
- * @param fence database check that rejects writes of former masters
  * @param taskStore store for durable tasks
  * @param durable execution of durable tasks
  * @param masterOnly beans that run only on the master
@@ -78,7 +77,6 @@ public record HaProperties(
         @DefaultValue ExecutorProperties executor,
         @DefaultValue LinkProperties link,
         @DefaultValue SecurityProperties security,
-        @DefaultValue FenceProperties fence,
         @DefaultValue TaskStoreProperties taskStore,
         @DefaultValue DurableProperties durable,
         @DefaultValue MasterOnlyProperties masterOnly,
@@ -322,8 +320,6 @@ public record HaProperties(
      *
      * @param type store that the nodes use for membership and election
      * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
-     * @param table name of the coordination table, for type jdbc, optionally as schema.table. Also the prefix of the
-     *     session table's name
      * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster, for type jdbc
      * @param singleMachine whether all nodes run on one machine although a cloud platform is detected. Allows the
      *     development server, an embedded database and a generated key on such a platform
@@ -331,7 +327,6 @@ public record HaProperties(
     public record CoordinationProperties(
             @DefaultValue("zookeeper") CoordinationType type,
             @Nullable String dataSource,
-            @DefaultValue("ha_coordination") String table,
             @DefaultValue("6s") Duration sessionTimeout,
             @DefaultValue("false") boolean singleMachine) {
 
@@ -344,7 +339,6 @@ public record HaProperties(
         }
 
         public CoordinationProperties {
-            require(TableName.isPlain(table), "ha.coordination.table", table, TableName.EXPECTED);
             require(
                     sessionTimeout.compareTo(JdbcCoordinationSettings.MIN_SESSION) >= 0 && sessionTimeout.toHours() < 1,
                     "ha.coordination.session-timeout",
@@ -356,9 +350,20 @@ public record HaProperties(
     /**
      * Properties of all tables in the application's database.
      *
-     * @param initializeSchema databases in which missing tables are created at startup
+     * @param initializeSchema databases in which the tables are created and upgraded at startup
+     * @param tablePrefix start of the names of all tables, optionally with a schema, such as ops.ha_
      */
-    public record JdbcProperties(@DefaultValue("embedded") InitializeSchema initializeSchema) {
+    public record JdbcProperties(
+            @DefaultValue("embedded") InitializeSchema initializeSchema,
+            @DefaultValue("ha_") String tablePrefix) {
+
+        public JdbcProperties {
+            require(
+                    tablePrefix.matches(Schema.PREFIX_PATTERN),
+                    "ha.jdbc.table-prefix",
+                    tablePrefix,
+                    "a plain SQL name of at most 30 characters that ends with '_', optionally with a schema, such as ops.ha_");
+        }
 
         boolean createsTables() {
             return initializeSchema == InitializeSchema.ALWAYS;
@@ -792,24 +797,10 @@ public record HaProperties(
     }
 
     /**
-     * Properties of the fence.
-     *
-     * @param table name of the table that records the highest epoch that has written, optionally as schema.table
-     */
-    public record FenceProperties(@DefaultValue("ha_fence") String table) {
-
-        public FenceProperties {
-            require(TableName.isPlain(table), "ha.fence.table", table, TableName.EXPECTED);
-        }
-    }
-
-    /**
      * Properties of the task store.
      *
      * @param type store for durable tasks. Defaults to jdbc with ha.coordination.type=jdbc, and otherwise to none
      * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
-     * @param table name of the task table, for type jdbc, optionally as schema.table. Also the prefix of the other
-     *     tables' names
      * @param maxPayload maximum size of a task's arguments, of its result and of its checkpoint.
      *     One character counts as one byte
      * @param statementTimeout timeout of one SQL statement, for type jdbc
@@ -820,7 +811,6 @@ public record HaProperties(
     public record TaskStoreProperties(
             @Nullable TaskStoreType type,
             @Nullable String dataSource,
-            @DefaultValue("ha_task") String table,
             @DefaultValue("1MB") DataSize maxPayload,
             @DefaultValue("10s") Duration statementTimeout,
             boolean encrypt,
@@ -835,7 +825,6 @@ public record HaProperties(
         }
 
         public TaskStoreProperties {
-            require(TableName.isPlain(table), "ha.task-store.table", table, TableName.EXPECTED);
             require(
                     maxPayload.toBytes() >= 1024 && maxPayload.toBytes() <= 256L * 1024 * 1024,
                     "ha.task-store.max-payload",

@@ -59,7 +59,7 @@ public class HaTaskStoreAutoConfiguration {
                     source.dataSource(),
                     new JdbcStoreSettings(
                             source.name(),
-                            settings.table(),
+                            properties.jdbc().tablePrefix(),
                             storedClusterName(properties, environment, beans),
                             settings.maxCharacters(),
                             settings.statementTimeout(),

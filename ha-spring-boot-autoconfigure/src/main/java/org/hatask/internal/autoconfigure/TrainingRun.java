@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.fence.TableFence;
 import org.hatask.spi.JdbcFence;
 import org.slf4j.Logger;
@@ -70,8 +71,9 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
                 registry,
                 "haFenceFactory",
                 JdbcFence.Factory.class,
-                () -> (dataSource, table, name) -> ProxyFactory.getProxy(
-                        JdbcFence.class, new SingletonTargetSource(new TableFence(dataSource, table, name))));
+                () -> (dataSource, name) -> ProxyFactory.getProxy(
+                        JdbcFence.class,
+                        new SingletonTargetSource(new TableFence(dataSource, new Schema("ha_", false), name, null))));
     }
 
     private static <T> void replace(BeanDefinitionRegistry registry, String name, Class<T> type, Supplier<T> bean) {

@@ -55,7 +55,7 @@ public interface JdbcFence {
      *     rolls back
      * @throws IllegalStateException outside of a transaction on this data source, outside of a task or such a bean, or in a task
      *     without an epoch
-     * @throws FenceTableException if the table is missing or has the wrong columns
+     * @throws SchemaException if the table is missing or has the wrong columns
      */
     long pass();
 
@@ -82,14 +82,13 @@ public interface JdbcFence {
     interface Factory {
 
         /**
-         * Creates a fence. Return the fence from a {@code @Bean} method, so that its table is checked at startup, and created if
+         * Creates a fence. Return the fence from a {@code @Bean} method, so that the tables are checked at startup, and created if
          * {@code ha.jdbc.initialize-schema} allows that.
          *
          * @param dataSource the data source of the transactions that pass the fence
-         * @param table the name of the table, with its schema if it needs one
          * @param defaultName the name of the fence for {@link JdbcFence#pass()}; clusters that share a table need different names
-         * @throws IllegalArgumentException if the table is not a plain SQL name, or the default name is blank or too long
+         * @throws IllegalArgumentException if the default name is blank or too long
          */
-        JdbcFence create(DataSource dataSource, String table, String defaultName);
+        JdbcFence create(DataSource dataSource, String defaultName);
     }
 }

@@ -8,24 +8,22 @@ import java.util.Locale;
 
 /** The supported database products, with the behavior that differs between them. */
 public enum Database {
-    H2("schema-h2.sql", "CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)"),
+    H2("h2", "CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)"),
     /**
      * Uses the statement's start time, because a clock that advances during a statement cannot be used for an index
      * lookup.
      */
-    POSTGRESQL("schema-postgresql.sql", "CAST(FLOOR(EXTRACT(EPOCH FROM STATEMENT_TIMESTAMP()) * 1000) AS BIGINT)"),
+    POSTGRESQL("postgresql", "CAST(FLOOR(EXTRACT(EPOCH FROM STATEMENT_TIMESTAMP()) * 1000) AS BIGINT)"),
     /** MySQL and MariaDB. The clock is read in UTC, because local time is ambiguous when daylight saving time ends. */
-    MYSQL(
-            "schema-mysql.sql",
-            "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
+    MYSQL("mysql", "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
     /** Any other product. Uses H2's script and clock expression, which are closest to standard SQL. */
-    OTHER(H2.script, H2.nowExpression);
+    OTHER(H2.folder, H2.nowExpression);
 
-    private final String script;
+    private final String folder;
     private final String nowExpression;
 
-    Database(String script, String now) {
-        this.script = script;
+    Database(String folder, String now) {
+        this.folder = folder;
         this.nowExpression = now;
     }
 
@@ -98,8 +96,8 @@ public enum Database {
         }
     }
 
-    /** Returns the file name of the schema scripts for this database. */
-    String script() {
-        return script;
+    /** Returns the name of the folder with the scripts for this database. */
+    String folder() {
+        return folder;
     }
 }

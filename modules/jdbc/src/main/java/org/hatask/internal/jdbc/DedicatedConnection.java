@@ -158,10 +158,14 @@ public final class DedicatedConnection {
         }
     }
 
-    private void execute(String sql) throws SQLException {
+    void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.execute(sql);
         }
+    }
+
+    Duration networkTimeout() throws SQLException {
+        return Duration.ofMillis(supportsNetworkTimeout ? connection.getNetworkTimeout() : 0);
     }
 
     void setNetworkTimeout(Duration timeout) throws SQLException {

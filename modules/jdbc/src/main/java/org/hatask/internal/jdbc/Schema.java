@@ -4,257 +4,190 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
-import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.hatask.spi.SchemaException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.StringUtils;
 
 /**
- * Creates and checks the tables of one component (the coordination store, the task store or the fence), as defined by
- * the component's SQL script. Runs only the statements whose table, index or version row is missing, because in
- * PostgreSQL even {@code CREATE INDEX IF NOT EXISTS} waits for all open transactions on the table, and blocks all later
- * ones. A <em>version row</em> records which version of the script was applied.
+ * Checks the version of HA Task's tables in one database, and applies the missing scripts in order.
  *
- * @param folder the class path folder of the scripts; applications refer to this folder in their migrations
- * @param defaultTable the name of the main table in the scripts, which is also the prefix of the other names
- * @param table the configured name of the main table
- * @param otherTables the configured names of the tables that lack that prefix, by their names in the scripts
+ * <p>The last statement of each script adds its version to {@code ha_schema}. A script that breaks older nodes also deletes
+ * their versions. Every statement must be repeatable, because MySQL and H2 keep the first part of an interrupted script.
+ *
+ * @param prefix replaces {@code ha_} in the names of tables and indexes; may start with a schema
+ * @param initialize whether to apply missing scripts; in H2 they are always applied
+ * @param version the version that this node needs
  */
-public record Schema(String folder, String defaultTable, String table, Map<String, String> otherTables) {
+public record Schema(String prefix, boolean initialize, int version) {
 
-    private static final Logger log = LoggerFactory.getLogger(Schema.class);
+    /** The class path folder that has a folder of scripts for each database. */
+    public static final String FOLDER = "org/hatask/jdbc";
 
-    private static final Pattern TABLE = Pattern.compile("CREATE TABLE IF NOT EXISTS (\\S+)");
-    private static final Pattern INDEX = Pattern.compile("CREATE (?:UNIQUE )?INDEX IF NOT EXISTS (\\S+)\\s+ON (\\S+)");
-    private static final Pattern VERSION = Pattern.compile("INSERT INTO (\\S+) \\(version\\) SELECT (\\d+)");
+    /** The valid prefixes. A prefix becomes part of SQL statements, and PostgreSQL cuts off names after 63 characters. */
+    public static final String PREFIX_PATTERN = "([A-Za-z_][\\w$]*\\.)*[A-Za-z_][\\w$]{0,28}_";
 
-    /**
-     * The maximum number of attempts to create the tables. Nodes that start together can make each other's attempts
-     * fail. After each such failure, fewer objects are missing.
-     */
+    private static final int CURRENT_VERSION = 1;
+
+    /** An attempt can fail because a table is busy or, in H2, because another node runs the same script. */
     private static final int ATTEMPTS = 10;
 
-    private static final int TIMEOUT_SECONDS = 2;
-    private static final String LOCK_TIMEOUT = "500ms";
+    /** Limits each statement of a script, and the wait for another node that applies a script. */
+    private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(2);
 
-    public Schema(String folder, String defaultTable, String table) {
-        this(folder, defaultTable, table, Map.of());
+    private static final Pattern TABLE = Pattern.compile("CREATE TABLE IF NOT EXISTS (\\S+)");
+    private static final Pattern NAME = Pattern.compile("((?:INDEX|INDEX IF NOT EXISTS|CONSTRAINT) )?\\bha_");
+    private static final Logger log = LoggerFactory.getLogger(Schema.class);
+
+    public Schema {
+        if (!prefix.matches(PREFIX_PATTERN)) {
+            throw new IllegalArgumentException("'" + prefix + "' is not a table prefix such as ha_ or ops.ha_.");
+        }
     }
 
-    /** Returns the location of the script on the class path. */
-    public String scriptLocation(Database database) {
-        return folder.equals("org/hatask/jdbc")
-                ? folder + "/" + database.script().replace("schema-", "").replace(".sql", "/V1__ha_task.sql")
-                : folder + "/" + database.script();
+    public Schema(String prefix, boolean initialize) {
+        this(prefix, initialize, CURRENT_VERSION);
     }
 
-    /** Returns the script with the configured names. */
-    public String script(Database database) {
+    /**
+     * Applies the missing scripts if that is allowed, and checks the tables. Only reads if no script is missing. Several nodes may
+     * call this method at the same time.
+     *
+     * @param probes queries without a condition, which fail unless the caller can use its tables
+     * @throws SQLException a {@linkplain SqlStates#isSchemaError schema error} if tables are missing or have another version
+     */
+    public void ensure(DedicatedConnection connection, List<String> probes) throws SQLException {
+        int failures = 0;
+        for (int found = storedVersion(connection.jdbc()); found < version; found = storedVersion(connection.jdbc())) {
+            if (!initialize && connection.database() != Database.H2) {
+                throw versionError(found == 0 ? "is missing or empty" : "has version " + found);
+            }
+            Duration usualTimeout = connection.networkTimeout();
+            connection.setNetworkTimeout(SCRIPT_TIMEOUT);
+            try {
+                connection.inTransaction(this::applyNextScript);
+            } catch (SQLException e) {
+                if (++failures == ATTEMPTS || connection.isClosed()) {
+                    throw e;
+                }
+                log.debug("Attempt {} to apply a script to the tables {}* failed", failures, prefix, e);
+            }
+            connection.setNetworkTimeout(usualTimeout);
+        }
+        for (String probe : probes) {
+            connection.execute(probe + " WHERE 1 = 0");
+        }
+    }
+
+    /** Applies one script under a lock that ends with the connection. Returns false if other nodes have applied all scripts. */
+    private boolean applyNextScript(DedicatedConnection connection) throws SQLException {
+        Database database = connection.database();
+        if (database == Database.POSTGRESQL) {
+            connection.execute("SELECT pg_advisory_xact_lock(hashtext('ha_schema'))");
+            // A statement that waits for the lock of a table blocks all later statements on that table.
+            connection.execute("SET LOCAL lock_timeout = '500ms'");
+        } else if (database == Database.MYSQL) {
+            // The network timeout ends this wait first.
+            connection.execute("DO GET_LOCK('ha_schema', " + 2 * SCRIPT_TIMEOUT.toSeconds() + ")");
+        }
         try {
-            Map<String, String> names = names();
-            String script = new ClassPathResource(scriptLocation(database), Schema.class.getClassLoader())
+            int next = storedVersion(connection.jdbc()) + 1;
+            if (next > version) {
+                return false;
+            }
+            for (String statement : script(database, next).split(";")) {
+                connection.execute(statement);
+            }
+            // The next holder of the lock must see the new version.
+            connection.jdbc().commit();
+            log.info("Applied {} to the tables {}*", location(database, next), prefix);
+            return true;
+        } finally {
+            if (database == Database.MYSQL && !connection.isClosed()) {
+                connection.execute("DO RELEASE_LOCK('ha_schema')");
+            }
+        }
+    }
+
+    /** Returns the highest stored version, or 0. Throws if the tables are too new for this node. */
+    private int storedVersion(Connection connection) throws SQLException {
+        TreeSet<Integer> versions = new TreeSet<>(List.of(0));
+        // In PostgreSQL, a missing table would abort the transaction.
+        Savepoint before = connection.getAutoCommit() ? null : connection.setSavepoint();
+        try (Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery("SELECT version FROM " + prefix + "schema")) {
+            while (rows.next()) {
+                versions.add(rows.getInt(1));
+            }
+        } catch (SQLException e) {
+            if (!SqlStates.isMissingTable(e)) {
+                throw e;
+            }
+            if (before != null) {
+                connection.rollback(before);
+            }
+        }
+        if (versions.last() > version && !versions.contains(version)) {
+            throw versionError("has the incompatible version " + versions.last() + " of a later release");
+        }
+        return versions.last();
+    }
+
+    private SQLException versionError(String finding) {
+        return new SQLException(
+                prefix + "schema " + finding + ", but this release of HA Task needs version " + version + ".", "42000");
+    }
+
+    /** Returns the exception for a {@linkplain SqlStates#isSchemaError schema error}. */
+    public SchemaException problem(String dataSourceName, Database database, SQLException error) {
+        return new SchemaException(
+                "The tables " + prefix + "* in the data source " + dataSourceName + " cannot be used: "
+                        + error.getMessage(),
+                "Run the scripts up to " + location(database, version)
+                        + " from the jar ha-jdbc, for example as migrations"
+                        + (prefix.equals("ha_") ? "" : ", with ha_ replaced by " + prefix)
+                        + ", or set ha.jdbc.initialize-schema=always. If the scripts have run, check the privileges of the"
+                        + " database user, that no table was changed, and that this release of HA Task matches the tables.",
+                error);
+    }
+
+    /** Returns the names of the tables that the scripts create. */
+    public List<String> tables(Database database) {
+        return IntStream.rangeClosed(1, version)
+                .boxed()
+                .flatMap(number -> TABLE.matcher(script(database, number)).results())
+                .map(match -> match.group(1))
+                .toList();
+    }
+
+    /** Returns one script with the configured prefix and without comments. */
+    public String script(Database database, int number) {
+        try {
+            String script = new ClassPathResource(location(database, number), Schema.class.getClassLoader())
                     .getContentAsString(StandardCharsets.UTF_8)
+                    .replaceAll("--.*", "")
                     .strip();
-            String uses = "(INDEX |INDEX IF NOT EXISTS |TABLE IF NOT EXISTS |ON |INTO |FROM )("
-                    + String.join("|", names.keySet()) + ")";
-            return Pattern.compile(uses).matcher(script).replaceAll(use -> {
-                String name = Objects.requireNonNull(names.get(use.group(2)));
-                // The name of an index has no schema.
-                return "$1"
-                        + Matcher.quoteReplacement(
-                                use.group(1).startsWith("INDEX") ? name.substring(name.lastIndexOf('.') + 1) : name);
-            });
+            // The name of an index or a constraint has no schema.
+            return NAME.matcher(script)
+                    .replaceAll(name -> Matcher.quoteReplacement(
+                            name.group(1) == null ? prefix : name.group(1) + StringUtils.unqualify(prefix)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private Map<String, String> names() {
-        Map<String, String> names = new LinkedHashMap<>(Map.of(defaultTable, table));
-        names.putAll(otherTables);
-        return names;
-    }
-
-    /** Returns the remedy for missing or outdated tables, as a sentence. */
-    public String remedy(Database database) {
-        String replacements = names().entrySet().stream()
-                .map(name -> name.getKey() + " replaced by " + name.getValue())
-                .collect(Collectors.joining(" and "));
-        return "Run the script " + scriptLocation(database) + " from the jar, for example as a migration"
-                + (table.equals(defaultTable) ? "" : ", with " + replacements)
-                + ", or set ha.jdbc.initialize-schema=always. If the tables exist, check their columns and "
-                + "the privileges of the database user.";
-    }
-
-    /**
-     * Creates the missing tables and indexes if allowed, and checks the result. Several nodes may call this method at
-     * the same time.
-     *
-     * @param create whether to create missing objects; in H2 they are always created
-     * @param probes queries that fail unless the tables have the expected columns
-     * @throws SQLException with an SQL state that starts with 42 if the tables are missing or have another version
-     */
-    public void ensure(DedicatedConnection connection, boolean create, List<String> probes) throws SQLException {
-        List<String> statements = Pattern.compile(";")
-                .splitAsStream(script(connection.database()).replaceAll("(?m)--.*$", ""))
-                .map(String::strip)
-                .filter(statement -> !statement.isEmpty())
-                .toList();
-        boolean mayCreate = create || connection.database() == Database.H2;
-        List<String> missing = missing(connection, statements);
-        // Repeats while a table or the version row is missing. If only indexes are missing, they are added below.
-        for (int attempt = 1; !missing.stream().allMatch(Schema::isIndex); attempt++) {
-            if (!mayCreate) {
-                throw new SQLException(describe(missing), "42S02");
-            }
-            try {
-                run(connection, missing);
-                log.info("Created the missing tables for {}", table);
-                missing = List.of();
-            } catch (SQLException e) {
-                if (attempt == ATTEMPTS) {
-                    throw e;
-                }
-                log.debug("Attempt {} to create the tables for {} failed", attempt, table, e);
-                missing = missing(connection, statements);
-            }
-        }
-        for (String probe : probes) {
-            execute(connection.jdbc(), probe);
-        }
-        if (!missing.isEmpty()) {
-            addIndexes(connection, mayCreate, missing);
-        }
-    }
-
-    private static boolean isIndex(String statement) {
-        return INDEX.matcher(statement).lookingAt();
-    }
-
-    private static String describe(List<String> missing) {
-        List<String> tables = missing.stream()
-                .map(TABLE::matcher)
-                .filter(Matcher::lookingAt)
-                .map(matcher -> matcher.group(1))
-                .toList();
-        return tables.isEmpty() ? "the version row is missing" : "missing tables: " + String.join(", ", tables);
-    }
-
-    /** Creates missing indexes or logs a warning. Startup continues, because the node works without an index. */
-    private void addIndexes(DedicatedConnection connection, boolean mayCreate, List<String> indexes)
-            throws SQLException {
-        String reason = "ha.jdbc.initialize-schema is not set to always";
-        if (mayCreate) {
-            try {
-                run(connection, indexes);
-                return;
-            } catch (SQLException e) {
-                reason = e.getMessage();
-            }
-        }
-        // The indexes of H2 are not checked, so they may exist already.
-        if (connection.database() != Database.H2) {
-            log.warn(
-                    "Indexes for {} are missing and were not created ({}). Queries will be slow with many rows. Run: {};",
-                    table,
-                    reason,
-                    String.join("; ", indexes).replace("INDEX IF", "INDEX CONCURRENTLY IF"));
-        }
-    }
-
-    private static List<String> missing(DedicatedConnection connection, List<String> statements) throws SQLException {
-        List<String> missing = new ArrayList<>();
-        for (String statement : statements) {
-            if (!isApplied(connection, statement)) {
-                missing.add(statement);
-            }
-        }
-        return missing;
-    }
-
-    private static boolean isApplied(DedicatedConnection connection, String statement) throws SQLException {
-        Matcher table = TABLE.matcher(statement);
-        Matcher index = INDEX.matcher(statement);
-        Matcher version = VERSION.matcher(statement);
-        try {
-            if (table.lookingAt()) {
-                execute(connection.jdbc(), "SELECT 1 FROM " + table.group(1) + " WHERE 1 = 0");
-                return true;
-            } else if (index.lookingAt()) {
-                // MySQL's indexes are part of their tables. H2 takes no lock for an index that exists.
-                return connection.database() == Database.POSTGRESQL
-                        && hasIndex(connection.jdbc(), index.group(2), index.group(1));
-            } else if (version.lookingAt()) {
-                return hasVersion(connection.jdbc(), version.group(1), Integer.parseInt(version.group(2)));
-            }
-        } catch (SQLException e) {
-            if (SqlStates.isMissingTable(e)) {
-                return false;
-            }
-            throw e;
-        }
-        throw new IllegalStateException("A schema script has an unsupported statement: " + statement);
-    }
-
-    private static boolean hasIndex(Connection connection, String table, String index) throws SQLException {
-        try (PreparedStatement statement = connection.prepareStatement("SELECT to_regclass(?) IS NOT NULL")) {
-            statement.setString(1, table.substring(0, table.lastIndexOf('.') + 1) + index);
-            try (ResultSet rows = statement.executeQuery()) {
-                return rows.next() && rows.getBoolean(1);
-            }
-        }
-    }
-
-    /**
-     * Returns whether the version table lists the expected version. Returns false if the table is empty, and throws if
-     * the table lists only other versions. A compatible migration adds its version and keeps the older rows.
-     */
-    private static boolean hasVersion(Connection connection, String table, int expected) throws SQLException {
-        List<Integer> versions = new ArrayList<>();
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery("SELECT version FROM " + table + " ORDER BY version")) {
-            while (rows.next()) {
-                versions.add(rows.getInt(1));
-            }
-        }
-        if (!versions.isEmpty() && !versions.contains(expected)) {
-            throw new SQLException(
-                    table + " has the schema version " + versions + ", but this release of HA Task needs version "
-                            + expected
-                            + ". The script does not change existing tables. Use the release that matches the"
-                            + " tables, or drop the tables when their data is no longer needed, and create them again",
-                    "42000");
-        }
-        return !versions.isEmpty();
-    }
-
-    private static void run(DedicatedConnection connection, List<String> statements) throws SQLException {
-        connection.inTransaction(ignored -> {
-            if (connection.database() == Database.POSTGRESQL) {
-                execute(connection.jdbc(), "SET LOCAL lock_timeout = '" + LOCK_TIMEOUT + "'");
-            }
-            for (String statement : statements) {
-                execute(connection.jdbc(), statement);
-            }
-            return true;
-        });
-    }
-
-    private static void execute(Connection connection, String sql) throws SQLException {
-        try (Statement statement = connection.createStatement()) {
-            Database.of(connection).setTimeout(statement, TIMEOUT_SECONDS);
-            statement.execute(sql);
-        }
+    private static String location(Database database, int number) {
+        return FOLDER + "/" + database.folder() + "/V" + number + "__ha_task.sql";
     }
 }

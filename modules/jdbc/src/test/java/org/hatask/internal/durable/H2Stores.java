@@ -66,8 +66,7 @@ final class H2Stores implements AfterEachCallback {
     private JdbcTaskStore open(DataSource dataSource) {
         JdbcTaskStore store = new JdbcTaskStore(
                 dataSource,
-                new JdbcStoreSettings(
-                        "h2", "ha_task", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE));
+                new JdbcStoreSettings("h2", "ha_", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE));
         opened.add(store);
         store.afterPropertiesSet();
         return store;

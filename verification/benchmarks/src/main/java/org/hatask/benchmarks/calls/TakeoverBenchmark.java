@@ -76,7 +76,7 @@ public final class TakeoverBenchmark {
 
     private static String newDatabase(PostgreSql server) throws SQLException {
         try (HikariDataSource pool = server.newDatabase(1)) {
-            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/coordination/jdbc/schema-postgresql.sql"))
+            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
                     .execute(pool);
             return pool.getJdbcUrl();
         }

@@ -88,7 +88,7 @@ public final class MastersBenchmark implements AutoCloseable {
     private MastersBenchmark(Options options) throws Exception {
         this.options = options;
         new ResourceDatabasePopulator(
-                        new ClassPathResource("org/hatask/fence/schema-postgresql.sql"),
+                        new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"),
                         new ByteArrayResource(TABLES.getBytes(StandardCharsets.UTF_8)))
                 .execute(database);
     }

@@ -68,9 +68,9 @@ class DatabaseCoordinationTest {
     void ofSeveralDataSourcesOneIsNamed() {
         withDatabase
                 .withUserConfiguration(TwoDataSources.class)
-                .withPropertyValues(TestNodes.KEY, "ha.coordination.data-source=archive", "ha.coordination.table=nodes")
+                .withPropertyValues(TestNodes.KEY, "ha.coordination.data-source=archive", "ha.jdbc.table-prefix=my_")
                 .run(context -> assertThat(new JdbcTemplate(context.getBean("archive", DataSource.class))
-                                .queryForObject("SELECT COUNT(*) FROM nodes", Integer.class))
+                                .queryForObject("SELECT COUNT(*) FROM my_coordination", Integer.class))
                         .isNotNull());
         withDatabase.withUserConfiguration(TwoDataSources.class).run(context -> assertThat(
                         cure(context.getStartupFailure()))
@@ -112,7 +112,7 @@ class DatabaseCoordinationTest {
         bare.withBean(DataSource.class, () -> odd)
                 .withPropertyValues(TestNodes.KEY)
                 .run(context -> assertThat(cure(context.getStartupFailure()))
-                        .contains("org/hatask/coordination/jdbc/schema-h2.sql")
+                        .contains("org/hatask/jdbc/h2/V1__ha_task.sql")
                         .contains("ha.jdbc.initialize-schema=always"));
     }
 

@@ -6,8 +6,8 @@ import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.hatask.Boot;
-import org.hatask.spi.FenceTableException;
 import org.hatask.spi.JdbcFence;
+import org.hatask.spi.SchemaException;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -75,7 +75,7 @@ class HaFenceAutoConfigurationTest {
     static class WithOwnFence {
         @Bean
         JdbcFence own(@Qualifier("two") DataSource two, JdbcFence.Factory fences) {
-            return fences.create(two, "epochs", "archive");
+            return fences.create(two, "archive");
         }
     }
 
@@ -85,7 +85,7 @@ class HaFenceAutoConfigurationTest {
             DataSource two = context.getBean("two", DataSource.class);
             new TransactionTemplate(new DataSourceTransactionManager(two))
                     .execute(status -> context.getBean(JdbcFence.class).pass());
-            assertThat(new JdbcTemplate(two).queryForObject("SELECT name FROM epochs", String.class))
+            assertThat(new JdbcTemplate(two).queryForObject("SELECT name FROM ha_fence", String.class))
                     .isEqualTo("archive");
         });
     }
@@ -93,9 +93,9 @@ class HaFenceAutoConfigurationTest {
     @Test
     void theTableCanHaveAnotherName() {
         runner.withUserConfiguration(WithLedger.class)
-                .withPropertyValues("ha.fence.table=epochs")
+                .withPropertyValues("ha.jdbc.table-prefix=my_")
                 .run(context -> assertThat(new JdbcTemplate(context.getBean(DataSource.class))
-                                .queryForObject("SELECT COUNT(*) FROM epochs", Long.class))
+                                .queryForObject("SELECT COUNT(*) FROM my_fence", Long.class))
                         .isZero());
     }
 
@@ -111,10 +111,10 @@ class HaFenceAutoConfigurationTest {
                             "spring.datasource.url=" + server.url(),
                             "spring.datasource.username=" + server.user(),
                             "spring.datasource.hikari.auto-commit=" + autoCommit,
-                            "ha.fence.table=fence_" + autoCommit);
+                            "ha.jdbc.table-prefix=fence_" + autoCommit + "_");
 
             application.run(context -> assertThat(context.getStartupFailure())
-                    .hasStackTraceContaining("The fence table fence_" + autoCommit + " is missing"));
+                    .hasStackTraceContaining("fence_" + autoCommit + "_schema is missing"));
             application.withPropertyValues("ha.jdbc.initialize-schema=always").run(context -> assertThat(context)
                     .hasNotFailed());
             application.run(context -> assertThat(context).hasNotFailed());
@@ -147,15 +147,15 @@ class HaFenceAutoConfigurationTest {
 
     @Test
     void anInvalidTableNameFailsStartup() {
-        runner.withPropertyValues("ha.fence.table=x; DROP TABLE trade")
+        runner.withPropertyValues("ha.jdbc.table-prefix=x; DROP TABLE trade")
                 .run(context -> assertThat(context.getStartupFailure())
                         .rootCause()
-                        .hasMessageContaining("ha.fence.table")
+                        .hasMessageContaining("ha.jdbc.table-prefix")
                         .hasMessageContaining("plain SQL name"));
     }
 
     @Test
-    void aMismatchedTableFailsStartupAndShowsTheCorrectDefinition() {
+    void aMismatchedTableFailsStartupAndNamesTheScript() {
         // The application's own scripts run before the fence checks its table.
         runner.withUserConfiguration(WithLedger.class)
                 .withPropertyValues(
@@ -164,9 +164,9 @@ class HaFenceAutoConfigurationTest {
                     assertThat(context).hasFailed();
                     assertThat(context.getStartupFailure()).rootCause().isInstanceOf(SQLException.class);
                     FailureAnalysis analysis = new HaFailureAnalyzer().analyze(context.getStartupFailure());
-                    assertThat(analysis.getCause()).isInstanceOf(FenceTableException.class);
+                    assertThat(analysis.getCause()).isInstanceOf(SchemaException.class);
                     assertThat(analysis.getDescription()).contains("ha_fence");
-                    assertThat(analysis.getAction()).contains("CREATE TABLE IF NOT EXISTS ha_fence");
+                    assertThat(analysis.getAction()).contains("org/hatask/jdbc/h2/V1__ha_task.sql");
                 });
     }
 }

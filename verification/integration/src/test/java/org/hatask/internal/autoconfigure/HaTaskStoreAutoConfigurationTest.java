@@ -16,6 +16,8 @@ import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
@@ -128,10 +130,18 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @Test
+    void aNativeImageIncludesTheScripts() {
+        RuntimeHints hints = new RuntimeHints();
+        new ScriptHints().registerHints(hints, null);
+        assertThat(RuntimeHintsPredicates.resource().forResource("org/hatask/jdbc/mysql/V1__ha_task.sql"))
+                .accepts(hints);
+    }
+
+    @Test
     void theTableCanHaveAnotherName() {
-        withDatabase.withPropertyValues("ha.task-store.table=job").run(context -> assertThat(
+        withDatabase.withPropertyValues("ha.jdbc.table-prefix=job_").run(context -> assertThat(
                         new JdbcTemplate(context.getBean(DataSource.class))
-                                .queryForObject("SELECT COUNT(*) FROM job_history", Long.class))
+                                .queryForObject("SELECT COUNT(*) FROM job_task_history", Long.class))
                 .isZero());
     }
 
@@ -201,7 +211,7 @@ class HaTaskStoreAutoConfigurationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"table=x; DROP TABLE y", "max-payload=1B", "max-payload=1GB", "statement-timeout=1ms"})
+    @ValueSource(strings = {"max-payload=1B", "max-payload=1GB", "statement-timeout=1ms"})
     void invalidSettingsFailStartup(String setting) {
         bare.withPropertyValues("ha.task-store." + setting).run(context -> assertThat(context.getStartupFailure())
                 .rootCause()

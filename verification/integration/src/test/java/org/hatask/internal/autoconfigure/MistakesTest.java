@@ -38,13 +38,12 @@ class MistakesTest {
 
     private static final Map<String, String> WRONG = Map.ofEntries(
             Map.entry("ha.cluster", "a/b"),
-            Map.entry("ha.coordination.table", "a b"),
             Map.entry("ha.coordination.type", "etcd"),
             Map.entry("ha.dispatch.balance", "fair"),
             Map.entry("ha.dispatch.retry-budget", "half"),
             Map.entry("ha.election.strategy", "eldest"),
             Map.entry("ha.failure-detection.max-ejected", "101%"),
-            Map.entry("ha.fence.table", "a b"),
+            Map.entry("ha.jdbc.table-prefix", "a b"),
             Map.entry("ha.jdbc.initialize-schema", "sometimes"),
             Map.entry("ha.limits.erp.concurrency", "many"),
             Map.entry("ha.limits.erp.concurency", "5"),
@@ -55,7 +54,6 @@ class MistakesTest {
             Map.entry("ha.security.accepted-keys", "secret"),
             Map.entry("ha.security.key", "secret"),
             Map.entry("ha.standby", "hot"),
-            Map.entry("ha.task-store.table", "a;b"),
             Map.entry("ha.task-store.type", "redis"),
             Map.entry("ha.tasks[a.b].timeout", "soon"),
             Map.entry("ha.topology", "ring"),

@@ -104,9 +104,9 @@ class FlowControlIT extends ProcessTest {
 
     private void createTables(DatabaseKind kind) {
         jdbc = new JdbcTemplate(server.dataSource(""));
-        String fence =
-                "org/hatask/fence/schema-%s.sql".formatted(kind == DatabaseKind.POSTGRESQL ? "postgresql" : "mysql");
-        new ResourceDatabasePopulator(new ClassPathResource(fence)).execute(server.dataSource(""));
+        String script = "org/hatask/jdbc/%s/V1__ha_task.sql"
+                .formatted(kind == DatabaseKind.POSTGRESQL ? "postgresql" : "mysql");
+        new ResourceDatabasePopulator(new ClassPathResource(script)).execute(server.dataSource(""));
         jdbc.execute("CREATE TABLE journal (id VARCHAR(100) PRIMARY KEY, kind VARCHAR(20), task_key VARCHAR(20),"
                 + " number INT, node VARCHAR(20), started BIGINT, ended BIGINT)");
         jdbc.execute("CREATE TABLE ledger (id SERIAL PRIMARY KEY, account VARCHAR(20), number INT, node VARCHAR(20))");

@@ -20,6 +20,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.spi.SchemaException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,8 +34,8 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
 
     /** Queries that fail unless the tables have the expected columns. */
     private static final List<String> PROBES = List.of(
-            "SELECT cluster, revision, signed_at, records FROM {clusters} WHERE 1 = 0",
-            "SELECT id, cluster, node_id, expires_at FROM {sessions} WHERE 1 = 0");
+            "SELECT cluster, revision, signed_at, records FROM {clusters}",
+            "SELECT id, cluster, node_id, expires_at FROM {sessions}");
 
     private final ConnectionPool pool;
     private final JdbcCoordinationSettings settings;
@@ -64,7 +65,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
                 if (!tablesChecked) {
                     List<String> probes =
                             PROBES.stream().map(currentDialect::sql).toList();
-                    settings.schema().ensure(connection, settings.createTables(), probes);
+                    settings.schema().ensure(connection, probes);
                     tablesChecked = true;
                 }
                 // These tables stay small, so a cached plan stays good.
@@ -79,7 +80,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     }
 
     private SqlDialect newDialect(Database database) {
-        String table = settings.table();
+        String table = settings.prefix() + "coordination";
         Map<String, String> placeholders =
                 Map.of("clusters", table, "sessions", table + "_session", "now", database.nowExpression());
         return new SqlDialect(database, table, placeholders);
@@ -211,7 +212,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
      * Checks the tables, and creates them if the settings allow. If the database is unreachable, the first statement
      * repeats the check.
      *
-     * @throws CoordinationTablesException if the database is reachable and the tables are missing or have another
+     * @throws SchemaException if the database is reachable and the tables are missing or have another
      *     version
      */
     void checkTables() throws SQLException {
@@ -221,12 +222,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
             if (!SqlStates.isSchemaError(e)) {
                 throw e;
             }
-            throw new CoordinationTablesException(
-                    "The coordination tables " + settings.table() + " and " + settings.table()
-                            + "_session (data source " + settings.dataSourceName() + ") cannot be used: "
-                            + e.getMessage(),
-                    settings.schema().remedy(database()),
-                    e);
+            throw settings.schema().problem(settings.dataSourceName(), database(), e);
         }
     }
 

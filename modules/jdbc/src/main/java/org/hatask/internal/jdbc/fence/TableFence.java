@@ -2,8 +2,8 @@ package org.hatask.internal.jdbc.fence;
 
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,16 +12,16 @@ import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
+import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlStates;
-import org.hatask.internal.jdbc.TableName;
 import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
 import org.hatask.spi.FenceBlockedException;
-import org.hatask.spi.FenceTableException;
 import org.hatask.spi.JdbcFence;
+import org.hatask.spi.SchemaException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,19 +41,19 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 public final class TableFence implements JdbcFence, InitializingBean {
 
-    /** The default name of the fence table. */
-    public static final String DEFAULT_TABLE = "ha_fence";
-
     /** The width of the column {@code name}. */
     static final int MAX_NAME_LENGTH = 100;
 
+    private static final String DATA_SOURCE_NAME = "of the fence";
+    private static final Duration CHECK_TIMEOUT = Duration.ofSeconds(10);
+
     private static final Logger log = LoggerFactory.getLogger(TableFence.class);
 
-    private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final String table;
     private final String defaultName;
-    private final boolean createsTable;
+    private final Schema schema;
+    private final ConnectionSource source;
     private final @Nullable LongSupplier standaloneEpoch;
     private final FenceMonitor monitor;
     private final FormerFences formerFences;
@@ -68,55 +68,32 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private volatile @Nullable SqlDialect dialect;
 
     /**
-     * Creates the fence for a node of a cluster.
-     *
-     * @param dataSource the data source of the fenced transactions
-     * @param table the name of the fence table, optionally with a schema
-     * @param defaultName the fence name that {@link #pass()} uses, which is the cluster name
-     */
-    public TableFence(DataSource dataSource, String table, String defaultName) {
-        this(dataSource, table, defaultName, false, null);
-    }
-
-    /**
      * Creates the fence for a node that may run standalone, which means with {@code ha.enabled=false}.
      *
      * @param dataSource the data source of the fenced transactions
-     * @param table the name of the fence table, optionally with a schema
      * @param defaultName the fence name that {@link #pass()} uses. This is the cluster name, because the epochs of two
      *     clusters are unrelated
-     * @param createsTable whether a missing table is created at startup; in H2 it is always created
      * @param standaloneEpoch on a standalone node, supplies the epoch that its tasks see. These tasks, and code outside
      *     a task, pass the fence with {@link #NO_CLUSTER}. Null on the nodes of a cluster
      */
     public TableFence(
-            DataSource dataSource,
-            String table,
-            String defaultName,
-            boolean createsTable,
-            @Nullable LongSupplier standaloneEpoch) {
-        this(dataSource, table, defaultName, createsTable, standaloneEpoch, FenceMonitor.TICK);
+            DataSource dataSource, Schema schema, String defaultName, @Nullable LongSupplier standaloneEpoch) {
+        this(dataSource, schema, defaultName, standaloneEpoch, FenceMonitor.TICK);
     }
 
     /** Lets tests change the speed of the {@link FenceMonitor}. */
     TableFence(
             DataSource dataSource,
-            String table,
+            Schema schema,
             String defaultName,
-            boolean createsTable,
             @Nullable LongSupplier standaloneEpoch,
             Duration tick) {
-        if (!TableName.isPlain(table)) {
-            throw new IllegalArgumentException(
-                    "The fence table name is '" + table + "' but must be " + TableName.EXPECTED + ".");
-        }
-        this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
-        this.table = table;
+        this.table = schema.prefix() + "fence";
         this.defaultName = requireName(defaultName);
-        this.createsTable = createsTable;
+        this.schema = schema;
         this.standaloneEpoch = standaloneEpoch;
-        ConnectionSource source = new ConnectionSource(dataSource, "of the fence");
+        this.source = new ConnectionSource(dataSource, DATA_SOURCE_NAME);
         this.monitor = new FenceMonitor(source, table, tick);
         this.formerFences = new FormerFences(source, table, monitor);
     }
@@ -164,7 +141,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
             }
             return epoch;
         } catch (BadSqlGrammarException e) {
-            throw tableProblem(e.getSQLException(), e);
+            throw tableProblem(e.getSQLException());
         }
     }
 
@@ -221,28 +198,24 @@ public final class TableFence implements JdbcFence, InitializingBean {
     }
 
     /**
-     * Creates the table if that is allowed, and checks the table. A missing table is thus reported at startup and
+     * Creates the tables if that is allowed, and checks the table. A missing table is thus reported at startup and
      * not at the first change of master.
      *
-     * @throws FenceTableException if the database is reachable and the table is missing or has other columns
+     * @throws SchemaException if the database is reachable and the table is missing or has other columns
      */
     @Override
     public void afterPropertiesSet() {
         // Uses a separate connection, because creating a table would commit a transaction in which this bean is created
         // lazily.
-        try (Connection connection = dataSource.getConnection();
-                Statement statement = connection.createStatement()) {
-            Database product = dialectOf(connection).database();
-            if (createsTable || product == Database.H2) {
-                createTable(connection, statement, product);
-            }
-            String holder = product == Database.H2 || product == Database.MYSQL ? ", holder" : "";
-            statement
-                    .executeQuery("SELECT name, epoch, passes" + holder + " FROM " + table + " WHERE 1 = 0")
-                    .close();
+        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+            pool.execute(CHECK_TIMEOUT, connection -> {
+                String probe = "SELECT name, epoch, passes {h2 , holder}{mysql , holder} FROM {table}";
+                schema.ensure(connection, List.of(dialectOf(connection.jdbc()).sql(probe)));
+                return true;
+            });
         } catch (SQLException e) {
             if (SqlStates.isSchemaError(e)) {
-                throw tableProblem(e, e);
+                throw tableProblem(e);
             }
             log.warn(
                     "The fence table {} could not be checked at startup, because its database is unreachable. Startup "
@@ -252,27 +225,6 @@ public final class TableFence implements JdbcFence, InitializingBean {
                     e.getMessage());
         }
         monitor.prepare();
-    }
-
-    /** Returns the script that creates the table. */
-    static String ddl(Database database, String table) {
-        return new Schema("org/hatask/fence", DEFAULT_TABLE, table).script(database);
-    }
-
-    private void createTable(Connection connection, Statement statement, Database product) throws SQLException {
-        try {
-            statement.execute(ddl(product, table));
-            if (!connection.getAutoCommit()) {
-                connection.commit();
-            }
-        } catch (SQLException e) {
-            // Another node may be creating the table, or the user may lack the privilege. The next query checks whether
-            // the table exists.
-            log.debug("Creating the fence table {} failed", table, e);
-            if (!connection.getAutoCommit()) {
-                connection.rollback();
-            }
-        }
     }
 
     private long currentEpoch() {
@@ -357,14 +309,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
         return detected;
     }
 
-    private FenceTableException tableProblem(SQLException sqlError, Exception cause) {
-        Database detected = dialect == null ? Database.OTHER : dialect.database();
-        return new FenceTableException(
-                "The fence table " + table + " is missing or has an unexpected structure: " + sqlError.getMessage(),
-                "Create the table in the database of the data source, for example in a migration:\n\n"
-                        + ddl(detected, table)
-                        + "\n\nIf the table exists, check its columns and the privileges of the database user.",
-                cause);
+    private SchemaException tableProblem(SQLException error) {
+        return schema.problem(DATA_SOURCE_NAME, dialect == null ? Database.OTHER : dialect.database(), error);
     }
 
     private static String requireName(String name) {

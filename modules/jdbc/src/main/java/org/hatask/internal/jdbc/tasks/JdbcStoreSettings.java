@@ -1,14 +1,13 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.time.Duration;
-import java.util.Map;
 import org.hatask.internal.jdbc.Schema;
 
 /**
  * The settings of a {@link JdbcTaskStore}.
  *
  * @param dataSourceName the name of the data source, for log and error messages
- * @param table the name of the task table, optionally as {@code schema.table}; also the prefix of the other table names
+ * @param prefix the start of all table names, optionally with a schema
  * @param cluster the cluster name; the store reads and changes only the rows of this cluster
  * @param maxPayload the maximum length, in characters, of the arguments, of a result and of a checkpoint
  * @param statementTimeout the timeout of one statement
@@ -17,15 +16,12 @@ import org.hatask.internal.jdbc.Schema;
  */
 public record JdbcStoreSettings(
         String dataSourceName,
-        String table,
+        String prefix,
         String cluster,
         int maxPayload,
         Duration statementTimeout,
         boolean createTables,
         Encryption encryption) {
-
-    /** The default name of the task table. */
-    public static final String DEFAULT_TABLE = "ha_task";
 
     /**
      * Rejects a cluster name that would need escaping, because the name is inserted into SQL statements as a literal.
@@ -38,13 +34,12 @@ public record JdbcStoreSettings(
         }
     }
 
-    /** Returns the definition of the task tables, which can create and check them. */
-    public Schema schema() {
-        return new Schema("org/hatask/jdbc", DEFAULT_TABLE, table, Map.of("ha_", prefix()));
+    Schema schema() {
+        return new Schema(prefix, createTables);
     }
 
-    /** Returns the text that replaces {@code ha_} in the names of the tables. */
-    String prefix() {
-        return table.replaceFirst("_task$", "") + "_";
+    /** Returns the name of the task table. */
+    String table() {
+        return prefix + "task";
     }
 }

@@ -44,6 +44,7 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -189,14 +190,14 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
      * Checks the tables, and creates them if the settings allow. If the database is unreachable, the first statement
      * repeats the check.
      *
-     * @throws TaskTablesException if the database is reachable and the tables are missing or have another version
+     * @throws SchemaException if the database is reachable and the tables are missing or have another version
      */
     @Override
     public void afterPropertiesSet() {
         try {
             connections.checkTables();
             queries.logOtherClusters(connections.settings());
-        } catch (TaskTablesException e) {
+        } catch (SchemaException e) {
             close();
             throw e;
         } catch (TaskStoreException e) {

@@ -39,7 +39,8 @@ final class SqlErrors {
     TaskStoreException translate(SQLException e, @Nullable Database database) {
         DataAccessException translated = translator.translate("durable tasks", null, e);
         if (SqlStates.isSchemaError(e) || translated instanceof BadSqlGrammarException) {
-            return tablesException(e, database);
+            return settings.schema()
+                    .problem(settings.dataSourceName(), database == null ? Database.OTHER : database, e);
         }
         boolean rejected = translated instanceof DataIntegrityViolationException || isTooLarge(e);
         return rejected ? new TaskStoreException(describe("rejected the data", e), e) : unavailable(e);
@@ -67,15 +68,6 @@ final class SqlErrors {
     private String describe(String event, SQLException e) {
         return "The database of durable tasks (data source " + settings.dataSourceName() + ") " + event + ": "
                 + StringUtils.trimTrailingCharacter(String.valueOf(e.getMessage()), '.');
-    }
-
-    private TaskTablesException tablesException(SQLException e, @Nullable Database database) {
-        return new TaskTablesException(
-                "The tables of durable tasks (" + settings.table() + " and the tables with that prefix, data source "
-                        + settings.dataSourceName() + ") are missing or have an unexpected structure: "
-                        + e.getMessage(),
-                settings.schema().remedy(database == null ? Database.OTHER : database),
-                e);
     }
 
     /** Returns whether the server or the driver of MySQL or MariaDB rejected a statement as too large. */

@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -15,6 +16,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.ConnectionPool;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.DedicatedConnection;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
@@ -178,9 +180,10 @@ final class TaskStoreConnections implements AutoCloseable {
             throws SQLException {
         SqlDialect sqlDialect = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
-            List<String> probes =
-                    TaskTables.PROBES.stream().map(sqlDialect::sql).toList();
-            settings.schema().ensure(connection, settings.createTables(), probes);
+            Schema schema = settings.schema();
+            List<String> probes = new ArrayList<>(List.of(sqlDialect.sql("SELECT {columns} FROM {tasks}")));
+            schema.tables(connection.database()).forEach(table -> probes.add("SELECT 1 FROM " + table));
+            schema.ensure(connection, probes);
             encryptedColumns.refreshHashSecret(
                     new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), false));
             tablesChecked.set(true);

@@ -4,13 +4,13 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.spi.SchemaException;
 import org.springframework.util.StringUtils;
 
 /**
@@ -28,9 +28,6 @@ import org.springframework.util.StringUtils;
  */
 final class TaskTables {
 
-    /** Queries that fail unless the tables have the expected columns. */
-    static final List<String> PROBES = List.of("SELECT {columns} FROM {tasks} WHERE 1 = 0");
-
     private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
 
     private TaskTables() {}
@@ -39,7 +36,7 @@ final class TaskTables {
      * Returns the dialect for the database of the connection.
      *
      * @param clockOffset how far the time of the store is ahead of the database's clock
-     * @throws TaskTablesException if the store does not support the database or its version
+     * @throws SchemaException if the store does not support the database or its version
      */
     static SqlDialect dialect(Connection connection, JdbcStoreSettings settings, Duration clockOffset)
             throws SQLException {
@@ -131,7 +128,7 @@ final class TaskTables {
                     case OTHER -> Integer.MAX_VALUE;
                 };
         if (version < oldestSupported) {
-            throw new TaskTablesException(
+            throw new SchemaException(
                     "Durable tasks cannot be stored in the database of the data source " + settings.dataSourceName()
                             + ", which is " + product + " " + metaData.getDatabaseProductVersion() + ".",
                     "Use PostgreSQL 12, MariaDB 10.6, MySQL 8.0, H2 2.2 or a later version.",

@@ -61,13 +61,13 @@ class IdleCostTest {
     @ParameterizedTest
     @CsvSource({"2, 12", "3, 18", "30, 90"})
     void anIdleClusterRunsFewStatements(int nodes, int mostPerSecond) throws Exception {
-        String table = "ha_idle_" + nodes;
+        String prefix = "ha_idle_" + nodes + "_";
         try (HikariDataSource pool = new HikariDataSource()) {
             pool.setDataSource(new InterceptedDataSource(server.dataSource(""), statements::incrementAndGet));
             pool.setMaximumPoolSize(1);
             List<Member> members = new ArrayList<>();
             for (int i = 0; i < nodes; i++) {
-                members.add(start("n" + i, pool, table));
+                members.add(start("n" + i, pool, prefix));
             }
             await().atMost(Duration.ofSeconds(90)).until(() -> members.stream().allMatch(member -> member.sees(nodes)));
             await().pollDelay(SESSION).until(() -> true);
@@ -77,7 +77,8 @@ class IdleCostTest {
             await().pollDelay(MEASURED).until(() -> true);
             double perSecond = (statements.get() - before) * 1e9 / (System.nanoTime() - begin);
 
-            String size = new JdbcTemplate(pool).queryForObject("SELECT length(records) FROM " + table, String.class);
+            String size = new JdbcTemplate(pool)
+                    .queryForObject("SELECT length(records) FROM " + prefix + "coordination", String.class);
             System.out.printf(
                     Locale.ROOT,
                     "FIGURE %d idle nodes over a database: %.1f statements a second; the records have %s characters%n",
@@ -95,11 +96,11 @@ class IdleCostTest {
         }
     }
 
-    private Member start(String id, DataSource dataSource, String table) {
+    private Member start(String id, DataSource dataSource, String prefix) {
         Node node = aNode(id, "start-" + id).startedAt(Instant.now()).build();
         ClusterState state = new ClusterState(node, notifier);
         JdbcCoordinationStore store = JdbcCoordinationStore.create(
-                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", table, SESSION, true));
+                dataSource, new JdbcCoordinationSettings("idle", id, "test", "test", prefix, SESSION, true));
         StoreMembership membership = new StoreMembership(store, state, () -> null);
         StoreElection election =
                 new StoreElection(StoreElection.ElectionStrategy.OLDEST, store, state, new MastershipListener() {

@@ -27,7 +27,8 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     private static final AtomicInteger TABLES = new AtomicInteger();
 
-    private final String table = "ha_election_" + TABLES.incrementAndGet();
+    private final String prefix = "ha_election_" + TABLES.incrementAndGet() + "_";
+    private final String table = prefix + "coordination";
     private volatile boolean down;
     private volatile String keptAway;
     private HikariDataSource pool;
@@ -59,7 +60,7 @@ class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     protected ElectionNode newNode(Node node, Duration session, ElectionNode.ElectionFactory strategy) {
         JdbcCoordinationStore store = JdbcCoordinationStore.create(
                 reachedBy(node.id()),
-                new JdbcCoordinationSettings("test", node.id(), "test", "test", table, session, true));
+                new JdbcCoordinationSettings("test", node.id(), "test", "test", prefix, session, true));
         return new ElectionNode(node, store, strategy, false);
     }
 

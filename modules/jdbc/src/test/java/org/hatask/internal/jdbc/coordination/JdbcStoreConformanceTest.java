@@ -23,6 +23,7 @@ import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.SchemaException;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,11 +59,13 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     @BeforeEach
     void makeTables() throws SQLException {
         jdbc = new JdbcTemplate(dataSource());
-        createTables("ha_coordination");
+        // Other tests on the same server drop tables.
+        jdbc.execute("DROP TABLE IF EXISTS ha_schema");
+        createTables("ha_");
     }
 
-    private void createTables(String table) throws SQLException {
-        try (JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource(), settings("a", table))) {
+    private void createTables(String prefix) throws SQLException {
+        try (JdbcCoordinationTables tables = new JdbcCoordinationTables(dataSource(), settings("a", prefix))) {
             tables.checkTables();
         }
     }
@@ -78,13 +81,13 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     JdbcCoordinationStore newStore(String nodeId, DataSource pool) {
-        JdbcCoordinationStore store = JdbcCoordinationStore.create(pool, settings(nodeId, "ha_coordination"));
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(pool, settings(nodeId, "ha_"));
         store.start();
         return store;
     }
 
-    private JdbcCoordinationSettings settings(String nodeId, String table) {
-        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", table, sessionTimeout, true);
+    private JdbcCoordinationSettings settings(String nodeId, String prefix) {
+        return new JdbcCoordinationSettings(cluster, nodeId, "ledger", "db:1", prefix, sessionTimeout, true);
     }
 
     @Override
@@ -166,38 +169,18 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     @Test
-    void severalNodesCanMakeTheTablesAtOnce() throws Exception {
-        for (int round = 0; round < 5; round++) {
-            String table = "made" + round;
-            CompletableFuture<?>[] nodes = new CompletableFuture<?>[3];
-            for (int i = 0; i < nodes.length; i++) {
-                nodes[i] = CompletableFuture.runAsync(() -> {
-                    try {
-                        createTables(table);
-                    } catch (SQLException e) {
-                        throw new IllegalStateException(e);
-                    }
-                });
-            }
-            CompletableFuture.allOf(nodes).get(60, TimeUnit.SECONDS);
-            jdbc.execute("DROP TABLE " + table);
-            jdbc.execute("DROP TABLE " + table + "_session");
-            jdbc.execute("DROP TABLE " + table + "_schema");
-        }
-    }
-
-    @Test
     void invalidTablesAreReportedWithTheirScript() {
-        jdbc.execute("CREATE TABLE other (name INTEGER)");
+        jdbc.execute("CREATE TABLE odd_coordination (name INTEGER)");
         try {
-            assertThatExceptionOfType(CoordinationTablesException.class)
-                    .isThrownBy(() -> JdbcCoordinationStore.create(dataSource(), settings("a", "other")))
-                    .withMessageContaining("other_session")
-                    .withMessageContaining("org/hatask/coordination/jdbc/schema-");
+            assertThatExceptionOfType(SchemaException.class)
+                    .isThrownBy(() -> JdbcCoordinationStore.create(dataSource(), settings("a", "odd_")))
+                    .withMessageContaining("odd_*")
+                    .withMessageContaining("V1__ha_task.sql");
         } finally {
-            jdbc.execute("DROP TABLE other");
-            jdbc.execute("DROP TABLE IF EXISTS other_session");
-            jdbc.execute("DROP TABLE IF EXISTS other_schema");
+            settings("a", "odd_")
+                    .schema()
+                    .tables(database())
+                    .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
         }
     }
 

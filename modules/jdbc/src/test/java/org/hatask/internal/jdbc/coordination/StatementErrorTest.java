@@ -32,8 +32,7 @@ class StatementErrorTest {
     private JdbcCoordinationStore newStore() {
         return JdbcCoordinationStore.create(
                 database,
-                new JdbcCoordinationSettings(
-                        "test", "n1", "ledger", "db:1", "ha_coordination", Duration.ofSeconds(6), true));
+                new JdbcCoordinationSettings("test", "n1", "ledger", "db:1", "ha_", Duration.ofSeconds(6), true));
     }
 
     @Test

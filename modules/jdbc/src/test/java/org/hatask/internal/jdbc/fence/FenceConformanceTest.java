@@ -22,7 +22,8 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.hatask.StaleEpochException;
 import org.hatask.internal.jdbc.Database;
-import org.hatask.spi.FenceTableException;
+import org.hatask.internal.jdbc.Schema;
+import org.hatask.spi.SchemaException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -69,7 +70,7 @@ abstract class FenceConformanceTest {
         jdbc.execute("DROP TABLE IF EXISTS entry");
         jdbc.execute("CREATE TABLE entry (number INT, epoch BIGINT)"
                 + (database() == Database.MYSQL ? " ENGINE = InnoDB" : ""));
-        runScript("ha_fence");
+        runScript("ha_");
         transaction = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
         fence = newNode();
     }
@@ -307,7 +308,7 @@ abstract class FenceConformanceTest {
 
     @Test
     void aTransactionOverAnotherDataSourceDoesNotCount() {
-        TableFence elsewhere = new TableFence(dataSource(), "ha_fence", "desk");
+        TableFence elsewhere = new TableFence(dataSource(), new Schema("ha_", false), "desk", null);
         assertThatIllegalStateException()
                 .isThrownBy(() -> transaction.executeWithoutResult(status -> elsewhere.pass("desk", 1)))
                 .withMessageContaining("on its data source");
@@ -329,39 +330,40 @@ abstract class FenceConformanceTest {
     }
 
     @Test
-    void aMissingTableIsReportedWithItsCreateStatement() {
+    void aMissingTableIsReportedWithItsScript() {
         jdbc.execute("DROP TABLE ha_fence");
-        assertThatExceptionOfType(FenceTableException.class)
+        assertThatExceptionOfType(SchemaException.class)
                 .isThrownBy(() -> write(newNode(), 1))
                 .satisfies(e -> {
-                    assertThat(e.problem()).contains("ha_fence is missing");
-                    assertThat(e.remedy()).contains("CREATE TABLE IF NOT EXISTS ha_fence");
+                    assertThat(e.problem()).containsIgnoringCase("ha_fence");
+                    assertThat(e.remedy()).contains("V1__ha_task.sql");
                 });
         assertThat(entries()).isEmpty();
     }
 
     @Test
     void theTableIsMadeOnH2OnlyAndItsAbsenceShowsAtTheStartElsewhere() {
-        TableFence other = new TableFence(dataSource, "other_fence", "desk");
-        jdbc.execute("DROP TABLE IF EXISTS other_fence");
+        TableFence other = new TableFence(dataSource, new Schema("other_", false), "desk", null);
         try {
             if (database() == Database.H2) {
                 other.afterPropertiesSet();
             } else {
-                assertThatExceptionOfType(FenceTableException.class)
+                assertThatExceptionOfType(SchemaException.class)
                         .isThrownBy(other::afterPropertiesSet)
                         .satisfies(e -> {
-                            assertThat(e.problem()).contains("other_fence");
-                            assertThat(e.remedy()).contains(TableFence.ddl(database(), "other_fence"));
+                            assertThat(e.problem()).contains("other_schema is missing");
+                            assertThat(e.remedy()).contains("V1__ha_task.sql", "ha_ replaced by other_");
                         });
-                runScript("other_fence");
+                runScript("other_");
             }
             assertThatCode(other::afterPropertiesSet).doesNotThrowAnyException();
             write(other, 3);
             assertThat(jdbc.queryForObject("SELECT epoch FROM other_fence", Long.class))
                     .isEqualTo(3);
         } finally {
-            jdbc.execute("DROP TABLE other_fence");
+            new Schema("other_", false)
+                    .tables(database())
+                    .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
         }
     }
 
@@ -478,7 +480,7 @@ abstract class FenceConformanceTest {
 
     private TableFence newNode() {
         // These tests decide when each writer ends. FrozenWriterConformanceTest covers writers that do not end.
-        return new TableFence(dataSource, "ha_fence", "desk", false, null, Duration.ofMinutes(1));
+        return new TableFence(dataSource, new Schema("ha_", false), "desk", null, Duration.ofMinutes(1));
     }
 
     private void write(TableFence by, long epoch) {
@@ -511,11 +513,12 @@ abstract class FenceConformanceTest {
         return jdbc.queryForObject("SELECT epoch FROM ha_fence WHERE name = 'desk'", Long.class);
     }
 
-    private void runScript(String table) {
+    private void runScript(String prefix) {
         try (Connection connection = dataSource.getConnection()) {
             ScriptUtils.executeSqlScript(
                     connection,
-                    new ByteArrayResource(TableFence.ddl(database(), table).getBytes()));
+                    new ByteArrayResource(
+                            new Schema(prefix, false).script(database(), 1).getBytes()));
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         }

@@ -31,6 +31,7 @@ import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
@@ -79,7 +80,7 @@ abstract class FrozenWriterConformanceTest {
         admin.execute("DROP TABLE IF EXISTS ha_fence");
         admin.execute("DROP TABLE IF EXISTS entry");
         admin.execute("CREATE TABLE entry (epoch BIGINT)");
-        admin.execute(TableFence.ddl(database(), "ha_fence"));
+        List.of(new Schema("ha_", false).script(database(), 1).split(";")).forEach(admin::execute);
         createGuest();
         former = new Node(new DriverManagerDataSource(url(), "guest", "guest"));
         survivor = new Node(pool());
@@ -364,7 +365,7 @@ abstract class FrozenWriterConformanceTest {
 
         Node(DataSource dataSource) {
             this.dataSource = dataSource;
-            this.fence = new TableFence(dataSource, "ha_fence", "desk");
+            this.fence = new TableFence(dataSource, new Schema("ha_", false), "desk", null);
             this.transaction = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
         }
 

@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.spi.JdbcFence;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -35,11 +36,11 @@ class JdbcFenceTest {
     private final JdbcTemplate jdbc = new JdbcTemplate(dataSource);
     private final TransactionTemplate transaction =
             new TransactionTemplate(new DataSourceTransactionManager(dataSource));
-    private final TableFence fence = new TableFence(dataSource, "ha_fence", "desk");
+    private final TableFence fence = new TableFence(dataSource, new Schema("ha_", false), "desk", null);
 
     @BeforeEach
     void emptyTable() {
-        jdbc.execute("DROP TABLE IF EXISTS ha_fence");
+        jdbc.execute("DROP TABLE IF EXISTS ha_fence, ha_schema");
         fence.afterPropertiesSet();
     }
 
@@ -153,7 +154,7 @@ class JdbcFenceTest {
 
     @Test
     void withoutAClusterOneMayWriteUntilTheFirstMasterOfOneHas() throws Exception {
-        TableFence alone = new TableFence(dataSource, "ha_fence", "desk", false, () -> 9);
+        TableFence alone = new TableFence(dataSource, new Schema("ha_", false), "desk", () -> 9);
         long epoch = transaction.execute(status -> alone.pass());
         assertThat(epoch).isEqualTo(JdbcFence.NO_CLUSTER);
         assertThat(callWith(new Context(OptionalLong.of(9), true), alone))
@@ -177,23 +178,27 @@ class JdbcFenceTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "a b", "a;DROP TABLE b", "a.", "1a", "a'"})
-    void aTableIsAPlainName(String table) {
-        assertThatIllegalArgumentException().isThrownBy(() -> new TableFence(dataSource, table, "desk"));
+    void aTablePrefixIsAPlainName(String prefix) {
+        assertThatIllegalArgumentException().isThrownBy(() -> new Schema(prefix + "_", false));
     }
 
     @Test
     void aTableMayStandInASchemaOfItsOwn() throws Exception {
         jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
-        TableFence elsewhere = new TableFence(dataSource, "ops.fences", "desk");
+        TableFence elsewhere = new TableFence(dataSource, new Schema("ops.my_", false), "desk", null);
         elsewhere.afterPropertiesSet();
         callWith(new Context(OptionalLong.of(3), true), elsewhere);
-        assertThat(jdbc.queryForObject("SELECT epoch FROM ops.fences", Long.class))
+        assertThat(jdbc.queryForObject("SELECT epoch FROM ops.my_fence", Long.class))
                 .isEqualTo(3);
     }
 
     @Test
     void aDatabaseThatCannotBeReachedYetDoesNotEndTheStart() {
-        new TableFence(new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"), "ha_fence", "desk")
+        new TableFence(
+                        new DriverManagerDataSource("jdbc:h2:tcp://127.0.0.1:1/none"),
+                        new Schema("ha_", false),
+                        "desk",
+                        null)
                 .afterPropertiesSet();
     }
 

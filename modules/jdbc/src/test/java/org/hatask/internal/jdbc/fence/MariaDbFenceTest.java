@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.Schema;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -48,7 +49,7 @@ class MariaDbFenceTest extends FenceConformanceTest {
     @Test
     void theSameEpochPassesAgainWhereTheDriverCountsOnlyChangedRows() {
         DataSource counting = server.dataSource("useAffectedRows=true");
-        TableFence node = new TableFence(counting, "ha_fence", "desk");
+        TableFence node = new TableFence(counting, new Schema("ha_", false), "desk", null);
         TransactionTemplate inTransaction = new TransactionTemplate(new DataSourceTransactionManager(counting));
         for (int i = 0; i < 3; i++) {
             inTransaction.executeWithoutResult(status -> node.pass("desk", 3));

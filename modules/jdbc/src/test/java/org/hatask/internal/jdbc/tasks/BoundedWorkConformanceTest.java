@@ -383,12 +383,11 @@ abstract class BoundedWorkConformanceTest {
     }
 
     private void createTables() {
-        List.of("", "_history", "_key", "_worker", "_lane", "_signal", "_rate", "_batch")
-                .forEach(table -> jdbc.execute("DROP TABLE IF EXISTS ha_task" + table));
+        JdbcTaskStoreConformanceTest.TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
         jdbc.execute("DROP TABLE IF EXISTS ha_control");
         byte[] script = JdbcTaskStoreConformanceTest.settings()
                 .schema()
-                .script(database)
+                .script(database, 1)
                 .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
         List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate", "ha_task_batch")

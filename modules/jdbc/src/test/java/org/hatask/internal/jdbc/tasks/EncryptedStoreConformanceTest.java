@@ -114,7 +114,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 pool,
                 new JdbcStoreSettings(
                         "ledger",
-                        "ha_task",
+                        "ha_",
                         cluster,
                         1 << 20,
                         Duration.ofSeconds(30),

@@ -36,14 +36,14 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
         JdbcTaskStore store = open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ops.job$1", "shop", 1000, Duration.ofSeconds(30), false, Encryption.NONE));
+                        "ledger", "ops.job$1_", "shop", 1000, Duration.ofSeconds(30), false, Encryption.NONE));
         store.afterPropertiesSet();
         store.afterPropertiesSet();
         TaskRecord task =
                 store.submit(List.of(task("mail").key("k").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
         assertThat(pending(newest)).isEmpty();
-        assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM ops.job$1_key", Integer.class))
+        assertThat(jdbc.queryForObject("SELECT COUNT(*) FROM ops.job$1_task_key", Integer.class))
                 .isEqualTo(1);
     }
 

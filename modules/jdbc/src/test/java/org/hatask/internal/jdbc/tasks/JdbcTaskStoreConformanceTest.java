@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.TimeZone;
 import java.util.concurrent.CompletableFuture;
@@ -46,11 +48,13 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -70,22 +74,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest {
 
     private static final int MAX_PAYLOAD = 1024 * 1024;
-    static final List<String> TABLES = List.of(
-            "ha_task",
-            "ha_task_history",
-            "ha_task_key",
-            "ha_task_secret",
-            "ha_task_worker",
-            "ha_task_lane",
-            "ha_task_signal",
-            "ha_task_rate",
-            "ha_control",
-            "ha_task_batch",
-            "ha_task_chunk",
-            "ha_schedule",
-            "ha_task_activity",
-            "ha_task_schema",
-            "application");
+    static final List<String> TABLES = settings().schema().tables(Database.H2);
 
     private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
 
@@ -104,7 +93,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_task", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE);
+        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -117,11 +106,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     /** Creates the missing tables and deletes all rows, which is faster than dropping the tables. */
     static void emptyTables(DataSource dataSource, Database database) {
-        byte[] script = settings().schema().script(database).getBytes(StandardCharsets.UTF_8);
+        byte[] script = settings().schema().script(database, 1).getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
-        TABLES.stream()
-                .filter(table -> table.startsWith("ha_") && !table.endsWith("_schema"))
-                .forEach(table -> new JdbcTemplate(dataSource).execute("DELETE FROM " + table));
+        TABLES.stream().filter(table -> !table.equals("ha_schema")).forEach(table -> new JdbcTemplate(dataSource)
+                .execute("DELETE FROM " + table));
     }
 
     @Override
@@ -130,8 +118,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         jdbc = new JdbcTemplate(pool);
         transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
         TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
+        jdbc.execute("DROP TABLE IF EXISTS application");
         jdbc.execute("CREATE TABLE application (number INTEGER)");
-        run(settings().schema().script(database()));
+        run(settings().schema().script(database(), 1));
         newest = open(pool, settings());
         newest.afterPropertiesSet();
         return newest;
@@ -269,8 +258,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     private JdbcTaskStore storeOf(String cluster) {
         return open(
                 pool,
-                new JdbcStoreSettings(
-                        "ledger", "ha_task", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE));
+                new JdbcStoreSettings("ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE));
     }
 
     @Test
@@ -1128,33 +1116,18 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "ha_task",
-                "ha_task_history",
-                "ha_task_key",
-                "ha_task_secret",
-                "ha_task_worker",
-                "ha_task_lane",
-                "ha_task_signal",
-                "ha_task_rate",
-                "ha_control",
-                "ha_task_batch",
-                "ha_task_chunk",
-                "ha_schedule",
-                "ha_task_activity"
-            })
+    @FieldSource("TABLES")
     void aMissingTableIsNamedWithTheScriptThatMakesIt(String table) {
         jdbc.execute("DROP TABLE " + table);
-        String script = settings().schema().scriptLocation(database());
+        String script = database().name().toLowerCase(Locale.ROOT) + "/V1__ha_task.sql";
         if (database() != Database.H2) {
-            assertThatExceptionOfType(TaskTablesException.class)
+            assertThatExceptionOfType(SchemaException.class)
                     .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
                     .withMessageContaining("ledger")
                     .withMessageContaining(script);
         }
         if (table.equals("ha_task")) {
-            assertThatExceptionOfType(TaskTablesException.class)
+            assertThatExceptionOfType(SchemaException.class)
                     .isThrownBy(() -> submit(task("mail").build(newest)))
                     .withMessageContaining(script);
         }
@@ -1215,7 +1188,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         String table = "late" + System.nanoTime() % 1_000_000;
         JdbcTaskStore store = open(
                 late,
-                new JdbcStoreSettings("ledger", table, "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
         store.afterPropertiesSet();
 
         reachable.set(true);
@@ -1224,21 +1198,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
         assertThat(jdbc.queryForList("SELECT version FROM " + table + "_schema", Integer.class))
-                .containsExactly(4);
-    }
-
-    @Test
-    void tablesOfAnotherSchemaVersionAreRefusedUnlessTheyAreCompatible() {
-        jdbc.update("UPDATE ha_task_schema SET version = 1");
-        jdbc.execute("ALTER TABLE ha_control RENAME TO ha_task_absent");
-        assertThatExceptionOfType(TaskTablesException.class)
-                .isThrownBy(() -> open(pool, settings()).afterPropertiesSet())
-                .withMessageContaining("schema version [1]")
-                .withMessageContaining("needs version 4");
-
-        jdbc.execute("ALTER TABLE ha_task_absent RENAME TO ha_control");
-        jdbc.update("INSERT INTO ha_task_schema VALUES (4)");
-        assertThat(open(pool, settings()).paused()).isEmpty();
+                .containsExactly(1);
     }
 
     // Helpers

@@ -52,13 +52,7 @@ final class JdbcTaskStoreLoad {
             JdbcTaskStore store = new JdbcTaskStore(
                     pool,
                     new JdbcStoreSettings(
-                            "dataSource",
-                            "ha_task",
-                            "shop",
-                            1024 * 1024,
-                            Duration.ofSeconds(30),
-                            false,
-                            Encryption.NONE));
+                            "dataSource", "ha_", "shop", 1024 * 1024, Duration.ofSeconds(30), false, Encryption.NONE));
             JdbcTaskStoreLoad load = new JdbcTaskStoreLoad(store, jdbc, tasks, threads);
             load.run(100); // Warms up the JIT compiler.
             System.out.printf(

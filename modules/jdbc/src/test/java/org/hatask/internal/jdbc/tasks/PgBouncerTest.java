@@ -60,10 +60,9 @@ class PgBouncerTest {
         assertThat(before).contains(Map.of("name", "transaction_isolation", "setting", "serializable"));
 
         try (JdbcTaskStore store = new JdbcTaskStore(
-                        pool, new JdbcStoreSettings("app", "ha_task", "shop", 1000, PATIENCE, true, Encryption.NONE));
+                        pool, new JdbcStoreSettings("app", "ha_", "shop", 1000, PATIENCE, true, Encryption.NONE));
                 JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
-                        pool,
-                        new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_coordination", PATIENCE, true))) {
+                        pool, new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_", PATIENCE, true))) {
             coordination.start();
             store.register("w.1", PATIENCE);
             await().until(() -> coordination.session() != null);

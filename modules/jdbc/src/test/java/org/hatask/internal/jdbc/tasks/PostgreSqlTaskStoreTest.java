@@ -31,7 +31,6 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
@@ -97,7 +96,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         JdbcTaskStore store = open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ops.job", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
+                        "ledger", "ops.job_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
@@ -167,32 +166,13 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
-    void aNodeThatStartsDoesNotWaitForAnOpenSubmission(CapturedOutput output) {
+    void aNodeThatStartsDoesNotWaitForAnOpenSubmission() {
         JdbcStoreSettings creating =
-                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
+                new JdbcStoreSettings("ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
         });
-
-        assertThat(output).doesNotContain("Indexes for");
-    }
-
-    @Test
-    void aMissingIndexIsReportedWhileItsTableIsBusyAndCreatedLater(CapturedOutput output) {
-        JdbcStoreSettings creating =
-                new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE);
-        jdbc.execute("DROP INDEX ha_task_failed");
-        transaction.executeWithoutResult(status -> {
-            submit(task("mail").build(newest));
-            assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();
-        });
-        assertThat(output).contains("lock timeout").contains("CREATE INDEX CONCURRENTLY IF NOT EXISTS ha_task_failed");
-
-        open(pool, creating).afterPropertiesSet();
-
-        assertThat(jdbc.queryForObject("SELECT to_regclass('ha_task_failed') IS NOT NULL", Boolean.class))
-                .isTrue();
     }
 
     @Test

@@ -44,7 +44,7 @@ public abstract class ScheduleTableConformanceTest {
     public static JdbcTaskStore open(DataSource source, Encryption encryption) {
         JdbcTaskStore store = new JdbcTaskStore(
                 source,
-                new JdbcStoreSettings("ledger", "ha_task", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption));
+                new JdbcStoreSettings("ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption));
         store.afterPropertiesSet();
         return store;
     }

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SqlErrorsTest {
 
     private final SqlErrors errors = new SqlErrors(
-            new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE));
+            new JdbcStoreSettings("ledger", "ha_", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE));
 
     @ParameterizedTest
     @CsvSource({

@@ -9,13 +9,14 @@ import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.time.Duration;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.SchemaException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class SqlTest {
 
     private static final JdbcStoreSettings SETTINGS =
-            new JdbcStoreSettings("ledger", "ha_task", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE);
+            new JdbcStoreSettings("ledger", "ha_", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE);
 
     @ParameterizedTest
     @CsvSource({
@@ -45,7 +46,7 @@ class SqlTest {
         "Apache Derby, 10.16.1.1, 10, 16"
     })
     void databasesThatCannotAreNamed(String product, String version, int major, int minor) {
-        assertThatExceptionOfType(TaskTablesException.class)
+        assertThatExceptionOfType(SchemaException.class)
                 .isThrownBy(
                         () -> TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
                 .withMessageContaining("ledger")

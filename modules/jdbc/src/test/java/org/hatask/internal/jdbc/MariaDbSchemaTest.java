@@ -1,0 +1,13 @@
+package org.hatask.internal.jdbc;
+
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+
+@NeedsDatabase(DatabaseKind.MARIADB)
+class MariaDbSchemaTest extends SchemaConformanceTest {
+
+    MariaDbSchemaTest(DatabaseServer server) {
+        super(Database.MYSQL, newDatabase(server));
+    }
+}
