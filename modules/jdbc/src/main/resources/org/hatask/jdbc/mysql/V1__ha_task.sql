@@ -262,7 +262,7 @@ CREATE TABLE IF NOT EXISTS ha_task_chunk (
 -- The figures of the last hour for the console: one row for each minute in which a node was active.
 CREATE TABLE IF NOT EXISTS ha_task_activity (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    minute_start     BIGINT NOT NULL,
+    minute_start     DATETIME(3) NOT NULL,
     source           VARCHAR(40) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     figures          LONGTEXT NOT NULL,
     PRIMARY KEY (cluster, minute_start, source)
@@ -270,11 +270,11 @@ CREATE TABLE IF NOT EXISTS ha_task_activity (
 
 -- Members and masters, with ha.coordination.type=jdbc. One row per cluster.
 -- The column records changes only together with the column revision.
--- signed_at is the time of the last heartbeat of the master, in milliseconds since 1970.
+-- signed_at is the time of the last heartbeat of the master.
 CREATE TABLE IF NOT EXISTS ha_coordination (
     cluster    VARCHAR(128) NOT NULL PRIMARY KEY,
     revision   BIGINT       NOT NULL,
-    signed_at  BIGINT       NOT NULL,
+    signed_at  DATETIME(3)  NOT NULL,
     records    LONGTEXT     NOT NULL
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
@@ -283,7 +283,7 @@ CREATE TABLE IF NOT EXISTS ha_coordination_session (
     id         BIGINT       NOT NULL PRIMARY KEY,
     cluster    VARCHAR(128) NOT NULL,
     node_id    VARCHAR(255) NOT NULL,
-    expires_at BIGINT       NOT NULL
+    expires_at DATETIME(3)  NOT NULL
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- One row per fence, with the highest epoch that has written. passes counts the transactions.

@@ -270,7 +270,7 @@ CREATE TABLE IF NOT EXISTS ha_task_chunk (
 -- The figures of the last hour for the console: one row for each minute in which a node was active.
 CREATE TABLE IF NOT EXISTS ha_task_activity (
     cluster          TEXT COLLATE "C" NOT NULL,
-    minute_start     BIGINT NOT NULL,
+    minute_start     TIMESTAMPTZ(3) NOT NULL,
     source           TEXT COLLATE "C" NOT NULL,
     figures          TEXT NOT NULL,
     PRIMARY KEY (cluster, minute_start, source)
@@ -278,12 +278,12 @@ CREATE TABLE IF NOT EXISTS ha_task_activity (
 
 -- Members and masters, with ha.coordination.type=jdbc. One row per cluster.
 -- The column records changes only together with the column revision.
--- signed_at is the time of the last heartbeat of the master, in milliseconds since 1970.
+-- signed_at is the time of the last heartbeat of the master.
 -- The heartbeat is written twice per second. The low fillfactor keeps each new row version on the same page.
 CREATE TABLE IF NOT EXISTS ha_coordination (
     cluster    TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     revision   BIGINT           NOT NULL,
-    signed_at  BIGINT           NOT NULL,
+    signed_at  TIMESTAMPTZ(3)   NOT NULL,
     records    TEXT             NOT NULL
 ) WITH (fillfactor = 50);
 
@@ -292,7 +292,7 @@ CREATE TABLE IF NOT EXISTS ha_coordination_session (
     id         BIGINT           NOT NULL PRIMARY KEY,
     cluster    TEXT COLLATE "C" NOT NULL,
     node_id    TEXT             NOT NULL,
-    expires_at BIGINT           NOT NULL
+    expires_at TIMESTAMPTZ(3)   NOT NULL
 ) WITH (fillfactor = 50);
 
 -- One row per fence, with the highest epoch that has written. passes counts the transactions.

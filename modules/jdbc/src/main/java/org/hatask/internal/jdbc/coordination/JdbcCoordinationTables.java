@@ -20,6 +20,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.spi.SchemaException;
 import org.jspecify.annotations.Nullable;
 
@@ -82,7 +83,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     private SqlDialect newDialect(Database database) {
         String table = settings.prefix() + "coordination";
         Map<String, String> placeholders =
-                Map.of("clusters", table, "sessions", table + "_session", "now", database.nowExpression());
+                Map.of("clusters", table, "sessions", table + "_session", "now", database.currentTime());
         return new SqlDialect(database, table, placeholders);
     }
 
@@ -116,15 +117,15 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     @Override
     public Optional<VersionProbe> probeVersion() throws SQLException {
         String sql = """
-                SELECT c.revision, c.signed_at, {now}, COALESCE(SUM(s.id), 0),
+                SELECT c.revision, c.signed_at, {now} AS read_at, COALESCE(SUM(s.id), 0),
                        COALESCE(SUM(CASE WHEN s.expires_at <= {now} THEN 1 ELSE 0 END), 0)
                 FROM {clusters} c LEFT JOIN {sessions} s ON s.cluster = c.cluster
                 WHERE c.cluster = :cluster GROUP BY c.revision, c.signed_at
                 """;
         SqlCallback<ResultSet, VersionProbe> mapper = row -> new VersionProbe(
                 row.getLong(1),
-                Instant.ofEpochMilli(row.getLong(2)),
-                Instant.ofEpochMilli(row.getLong(3)),
+                SqlTimes.require(row, "signed_at"),
+                SqlTimes.require(row, "read_at"),
                 row.getLong(4),
                 row.getInt(5));
         return query(sql, mapper).findFirst();
@@ -146,11 +147,13 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     @Override
     public void create(StoreContents first) throws SQLException {
         String sql = """
-                INSERT INTO {clusters} (cluster, revision, signed_at, records) VALUES (:cluster, :revision, 0, :records)
+                INSERT INTO {clusters} (cluster, revision, signed_at, records) VALUES (:cluster, :revision, :never, :records)
                 {postgresql ON CONFLICT (cluster) DO NOTHING} {mysql ON DUPLICATE KEY UPDATE cluster = cluster}
                 """;
         try {
-            update(sql, Map.of("revision", first.revision(), "records", RecordsJson.write(first)));
+            update(
+                    sql,
+                    Map.of("revision", first.revision(), "never", Instant.EPOCH, "records", RecordsJson.write(first)));
         } catch (SQLException e) {
             // Without a clause that skips duplicates, a constraint violation means that another node was faster.
             if (database().ignoresDuplicates() || !SqlStates.isConstraintViolation(e)) {
@@ -183,14 +186,14 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     public void openSession(long session) throws SQLException {
         long timeout = settings.sessionTimeout().toMillis();
         update(
-                "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {now} + :timeout)",
+                "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {nowPlus :timeout})",
                 Map.of("session", session, "node", settings.nodeId(), "timeout", timeout));
     }
 
     @Override
     public boolean renewSession(long session) throws SQLException {
         return update(
-                "UPDATE {sessions} SET expires_at = {now} + :timeout WHERE id = :session",
+                "UPDATE {sessions} SET expires_at = {nowPlus :timeout} WHERE id = :session",
                 Map.of("session", session, "timeout", settings.sessionTimeout().toMillis()));
     }
 

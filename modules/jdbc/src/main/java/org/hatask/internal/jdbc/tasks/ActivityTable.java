@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.jdbc.SqlTimes;
 
 /** Reads and writes the {@linkplain ActivityRecord activity} of the nodes. The table has the rows of about one hour. Thread-safe. */
 record ActivityTable(TaskStoreConnections connections) {
@@ -23,16 +24,15 @@ record ActivityTable(TaskStoreConnections connections) {
             """;
 
     void save(ActivityRecord record, Instant keptFrom) {
-        Map<String, ?> row = Map.of(
-                "minute", record.minute().toEpochMilli(), "source", record.source(), "figures", record.figures());
+        Map<String, ?> row = Map.of("minute", record.minute(), "source", record.source(), "figures", record.figures());
         connections.runReadCommitted(session -> session.update(UPSERT, row));
-        connections.runReadCommitted(session -> session.update(DELETE, Map.of("from", keptFrom.toEpochMilli())));
+        connections.runReadCommitted(session -> session.update(DELETE, Map.of("from", keptFrom)));
     }
 
     List<ActivityRecord> read(Instant from, int atMost) {
         return connections.query(
                 SELECT,
-                Map.of("from", from.toEpochMilli(), "atMost", atMost),
-                row -> new ActivityRecord(Instant.ofEpochMilli(row.getLong(1)), row.getString(2), row.getString(3)));
+                Map.of("from", from, "atMost", atMost),
+                row -> new ActivityRecord(SqlTimes.require(row, "minute_start"), row.getString(2), row.getString(3)));
     }
 }

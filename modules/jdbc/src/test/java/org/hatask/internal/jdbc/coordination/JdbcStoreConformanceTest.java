@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -110,9 +111,9 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
             JdbcCoordinationStore a = newStore("a", pool);
             long id = await().until(a::session, Objects::nonNull).id();
             String expiry = "SELECT expires_at FROM ha_coordination_session WHERE id = " + id;
-            long first = jdbc.queryForObject(expiry, Long.class);
+            Timestamp first = jdbc.queryForObject(expiry, Timestamp.class);
 
-            await().until(() -> jdbc.queryForObject(expiry, Long.class) > first);
+            await().until(() -> jdbc.queryForObject(expiry, Timestamp.class).after(first));
 
             assertThat(taken.isValid(10)).isTrue();
             close(a);
