@@ -180,6 +180,9 @@ public interface TaskContext {
      * which can take long during a store outage. A task that was interrupted may call this method once more, even with the interrupt
      * flag set.
      *
+     * <p>In a writing transaction, this method returns at once, and the value is stored only if the transaction commits. A transaction
+     * on the data source of the task store includes the value, and fails to commit if this attempt no longer owns the task.
+     *
      * @param value any value that a task could return; not null
      * @throws TaskStoreException if the value is too large, or this attempt no longer owns the task. In the second case another
      *     attempt may have started, and the method should stop

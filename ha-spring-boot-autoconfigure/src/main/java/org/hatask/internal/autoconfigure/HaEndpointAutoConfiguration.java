@@ -19,8 +19,10 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.jdbc.tasks.TransactionalTasks;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.Reachability;
 import org.hatask.internal.metrics.StatusMeters;
@@ -28,6 +30,7 @@ import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.OperationFilter;
@@ -132,6 +135,7 @@ public class HaEndpointAutoConfiguration {
             MasterComponents components,
             ObjectProvider<ColdStandby> standby,
             TaskManager durable,
+            ListableBeanFactory beans,
             Supervisor supervisor) {
         HaReporter reporter = new HaReporter(
                 name.value(),
@@ -149,6 +153,8 @@ public class HaEndpointAutoConfiguration {
                 components,
                 status(standby),
                 durable::status,
+                task -> beans.getBeanProvider(TaskStore.class).stream()
+                        .anyMatch(store -> new TransactionalTasks(beans, store).includes(task)),
                 supervisor,
                 Clock.systemUTC());
         transport.setStatisticsSupplier(reporter::statistics);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -19,8 +20,22 @@ import org.springframework.beans.factory.config.BeanPostProcessor;
 final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
-    private static final Set<String> LOCAL_METHODS =
-            Set.of("fits", "joinsTransaction", "close", "toString", "hashCode", "equals");
+    private static final Set<String> LOCAL_METHODS = Set.of(
+            "fits",
+            "joinsTransaction",
+            "close",
+            "toString",
+            "hashCode",
+            "equals",
+            "joinsTransactionsOf",
+            "identity",
+            "beforeCommit",
+            "onCompletion",
+            "hasLostConnection");
+
+    /** The parts of the store, which have the same faults. */
+    private static final Set<Class<?>> PARTS =
+            Set.of(ScheduleStore.class, JournalStore.class, JournalStore.TaskTransaction.class);
 
     private final MovableClock clock;
 
@@ -73,12 +88,15 @@ final class TaskStoreConnection implements BeanPostProcessor {
         if (method.getName().equals("reserved")) {
             return wrap(((TaskStore) store).reserved());
         }
-        if (method.getName().equals("schedules")) {
-            ScheduleStore schedules = ((TaskStore) store).schedules();
-            return Proxy.newProxyInstance(
-                    ScheduleStore.class.getClassLoader(),
-                    new Class<?>[] {ScheduleStore.class},
-                    (proxy, called, values) -> invoke(schedules, called, values));
+        Class<?> type = method.getReturnType();
+        if (PARTS.contains(type)) {
+            Object part = method.invoke(store);
+            return part == null
+                    ? null
+                    : Proxy.newProxyInstance(
+                            type.getClassLoader(),
+                            new Class<?>[] {type},
+                            (proxy, called, values) -> invoke(part, called, values));
         }
         boolean isLocal = LOCAL_METHODS.contains(method.getName());
         if (isKilled && !isLocal) {
@@ -106,7 +124,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             case "now" -> Instant.now();
             case "renew" -> true;
             case "succeed" -> Set.of();
-            case "find", "summaries", "heldBy", "change", "claim" ->
+            case "find", "summaries", "heldBy", "change", "claim", "write" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();
             case "release", "saveActivity", "checkCleanup" -> null;
             default -> throw new StoreUnavailableException("the test has stopped or killed this node", null);

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.BatchStatus;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.StackTraceText;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskRuns;
@@ -38,11 +39,11 @@ public record DurableTaskDetail(
 
     static DurableTaskDetail of(TaskRecord task, TaskManager manager) {
         return new DurableTaskDetail(
-                DurableTaskInfo.of(task, manager),
+                DurableTaskInfo.of(manager.journal().withProgress(List.of(task)).get(0), manager),
                 task.signature(),
                 task.nodeDeaths(),
                 task.cancelRequested(),
-                task.checkpoint() != null,
+                task.state() != TaskState.SUCCEEDED && manager.journal().hasCheckpoint(task.id()),
                 task.attempts(),
                 StackTraceText.of(task.failure()),
                 BatchIds.batchOf(task.id()).orElse(null),

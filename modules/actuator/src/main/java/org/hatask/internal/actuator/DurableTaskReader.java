@@ -102,7 +102,7 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
                     manager.failures(),
                     taskCounts.unreadable(),
                     manager.supersededOutcomes(),
-                    page.tasks().stream()
+                    manager.journal().withProgress(page.tasks()).stream()
                             .map(task -> DurableTaskInfo.of(task, manager))
                             .toList(),
                     Objects.toString(page.next(), null));

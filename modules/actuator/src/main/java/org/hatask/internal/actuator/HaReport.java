@@ -471,10 +471,21 @@ public record HaReport(
         TASK_MOVED
     }
 
+    /** How often the effects of one call of a task can happen. */
+    public enum Promise {
+        /** The transaction of the method commits once, together with the success of the task. Other effects may be repeated. */
+        EXACTLY_ONCE,
+        /** The same, provided that the future is already complete when the method returns it. */
+        EXACTLY_ONCE_IF_COMPLETE,
+        AT_LEAST_ONCE,
+        AT_MOST_ONCE
+    }
+
     /**
      * A task with its cluster-wide statistics. All durations are estimated from the values of the individual nodes.
      *
      * @param role which nodes may execute the task
+     * @param promise how often the effects of one call can happen, as declared on this node
      * @param nodes the ids of the members, in any role, that have the task or do not publish their tasks
      * @param missingOn the reason by id for each member that lacks the task or has another signature
      * @param method the class and name of the annotated method
@@ -493,6 +504,7 @@ public record HaReport(
     public record TaskReport(
             String name,
             Role role,
+            Promise promise,
             List<String> nodes,
             Map<String, String> missingOn,
             String method,

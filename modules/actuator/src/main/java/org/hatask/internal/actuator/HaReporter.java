@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
@@ -63,6 +64,7 @@ public final class HaReporter {
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
     private final Supplier<@Nullable DurableStatus> durable;
+    private final Predicate<TaskDefinition> commitsWithStore;
 
     public HaReporter(
             String clusterName,
@@ -80,6 +82,7 @@ public final class HaReporter {
             MasterComponents components,
             Supplier<@Nullable StandbyStatus> standby,
             Supplier<@Nullable DurableStatus> durable,
+            Predicate<TaskDefinition> commitsWithStore,
             Supervisor supervisor,
             Clock clock) {
         this.clusterName = clusterName;
@@ -98,6 +101,7 @@ public final class HaReporter {
         this.components = components;
         this.standby = standby;
         this.durable = durable;
+        this.commitsWithStore = commitsWithStore;
         this.supervisor = supervisor;
         this.clock = clock;
     }
@@ -321,8 +325,7 @@ public final class HaReporter {
                         .toList());
     }
 
-    private static HaReport.TaskReport task(
-            ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
+    private HaReport.TaskReport task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
         HaReport.TaskOnNode statistics = ClusterStatistics.sum(byNode.values());
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
@@ -333,6 +336,7 @@ public final class HaReporter {
         return new HaReport.TaskReport(
                 task.name(),
                 task.role(),
+                promise(task),
                 nodes,
                 missingOn,
                 task.method().getDeclaringClass().getName() + "."
@@ -348,6 +352,14 @@ public final class HaReporter {
                 statistics.executed(),
                 statistics.usualMillis(),
                 byNode);
+    }
+
+    private HaReport.Promise promise(TaskDefinition task) {
+        if (task.isStored() && commitsWithStore.test(task)) {
+            return task.async() ? HaReport.Promise.EXACTLY_ONCE_IF_COMPLETE : HaReport.Promise.EXACTLY_ONCE;
+        }
+        boolean repeats = task.retry().maxAttempts() > 1 || task.isStored() && task.onNodeLoss() == NodeLoss.RERUN;
+        return repeats ? HaReport.Promise.AT_LEAST_ONCE : HaReport.Promise.AT_MOST_ONCE;
     }
 
     private static @Nullable Duration timeout(TaskDefinition task) {

@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.aopalliance.aop.Advice;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.TaskContext;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,9 @@ public final class AdviceChain {
 
     private static final String MODULITH_ADVICE =
             "org.springframework.modulith.events.support.CompletionRegisteringAdvisor";
+
+    private static final MethodInterceptor INSIDE_TRANSACTION =
+            call -> TransactionalCall.proceed(((ExecutingInvocation) call).guard.attempt(), call);
 
     /** The dispatch of a call. */
     public interface Dispatch {
@@ -100,7 +105,12 @@ public final class AdviceChain {
             all.removeIf(interceptor -> interceptor == dispatchingAdvice);
             return new Interceptors(
                     all.stream().filter(AdviceChain::runsOnCallingNode).toList(),
-                    all.stream().filter(each -> !runsOnCallingNode(each)).toList());
+                    all.stream()
+                            .filter(each -> !runsOnCallingNode(each))
+                            .flatMap(each -> TransactionalCall.isTransactionAdvice(each)
+                                    ? Stream.of(each, INSIDE_TRANSACTION)
+                                    : Stream.of(each))
+                            .toList());
         });
     }
 

@@ -29,6 +29,27 @@ public interface Journal {
     /** Reports that the method is about to be called. Called on the method's thread, inside the trace of the attempt. */
     default void onStart() {}
 
+    /**
+     * Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested.
+     *
+     * @return false if the thread has no writing transaction on the data source of the task store
+     */
+    default boolean guardTransaction() {
+        return false;
+    }
+
+    /**
+     * Stores the success of the task in the guarded transaction of the calling thread.
+     *
+     * @param lastCheck runs just before the commit, and throws to prevent it
+     */
+    default void succeedWithTransaction(Outcome.Succeeded success, Runnable lastCheck) {}
+
+    /** Returns the success that a transaction has committed, or null. */
+    default Outcome.@Nullable Succeeded committedSuccess() {
+        return null;
+    }
+
     /** Implements {@link org.hatask.TaskContext#progress}. */
     void progress(String text);
 

@@ -188,7 +188,8 @@ final class MethodCaller {
             return outcome;
         }
         try {
-            if (outcome instanceof Outcome.Succeeded) {
+            Journal journal = runningAttempt.journal();
+            if (outcome instanceof Outcome.Succeeded && (journal == null || journal.committedSuccess() == null)) {
                 children.seal();
             }
             return outcome;
@@ -265,6 +266,17 @@ final class MethodCaller {
             @Nullable Object result,
             @Nullable Throwable error) {
         Attempt attempt = runningAttempt.details();
+        Journal journal = runningAttempt.journal();
+        Outcome committed = journal == null ? null : journal.committedSuccess();
+        if (committed != null) {
+            if (error != null) {
+                log.warn(
+                        "Task {} threw after its transaction had committed. The task has succeeded and does not run again",
+                        attempt,
+                        error);
+            }
+            return committed;
+        }
         // A task that fills the heap can make the lease expire. Its OutOfMemoryError must count as a failure, not as an
         // interruption. Otherwise the task would run again on one node after another, for ever.
         if (stop == null || error instanceof OutOfMemoryError) {

@@ -3,25 +3,33 @@ package org.hatask.internal.durable;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.JournalStore.Entry;
+import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint is
- * written immediately, and the task waits for the write. Thread-safe.
+ * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint or
+ * success in a transaction goes to the {@link AttemptCommit} of that transaction. Any other checkpoint is written immediately. Thread-safe.
  *
  * <p>Progress is a text for operators. A checkpoint is a value from which a later attempt continues. The task sets both through its
  * {@code TaskContext}.
@@ -31,16 +39,37 @@ final class AttemptJournal implements Journal {
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
     private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
 
+    /** A task with this many interruptions fails after a lost commit, because the commit itself may break the connection each time. */
+    private static final int MAX_INTERRUPTIONS = 3;
+
     private final ClaimedTask claimed;
-    private final ChangeWriter writer;
-    private final TaskStore store;
+    private final JournalWriter writer;
+    private final JournalStore store;
+    private final OutcomeRules rules;
     private final ArgumentCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
     private volatile @Nullable BatchStaging staging;
     private volatile @Nullable String traceId;
 
-    AttemptJournal(ClaimedTask claimed, ChangeWriter writer, TaskStore store, ArgumentCodec codec) {
+    /** The open transactions on the store's data source, by their identity. */
+    private final Map<Object, AttemptCommit> commits = new ConcurrentHashMap<>();
+
+    /** The checkpoints that wait for the commit of a transaction on another data source. */
+    private final Map<Thread, Entry> deferred = new ConcurrentHashMap<>();
+
+    /** Supplies the committed checkpoint, and reads it only if this attempt has not written it. */
+    private volatile Supplier<Optional<Entry>> stored;
+
+    private volatile AttemptCommit.@Nullable Success success;
+    private volatile boolean lostLastCommit;
+
+    AttemptJournal(
+            ClaimedTask claimed, JournalWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
+        this.rules = rules;
+        this.stored = claimed.record().attempt() == 1
+                ? Optional::empty
+                : SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
         this.claimed = claimed;
         this.writer = writer;
         this.store = store;
@@ -85,8 +114,99 @@ final class AttemptJournal implements Journal {
     }
 
     @Override
+    public boolean guardTransaction() {
+        return joinTransaction() != null;
+    }
+
+    private @Nullable AttemptCommit joinTransaction() {
+        JournalStore.TaskTransaction transaction = store.currentTransaction();
+        if (transaction == null) {
+            return null;
+        }
+        return commits.computeIfAbsent(transaction.identity(), identity -> {
+            AttemptCommit commit = new AttemptCommit(claimed, transaction);
+            transaction.beforeCommit(commit::write);
+            transaction.onCompletion(committed -> {
+                commits.remove(identity);
+                lostLastCommit = !committed && transaction.hasLostConnection();
+                onCompletion(commit, committed);
+            });
+            return commit;
+        });
+    }
+
+    private void onCompletion(AttemptCommit commit, boolean committed) {
+        boolean written = commit.end();
+        Entry checkpoint = commit.checkpoint();
+        if (committed && commit.success() != null) {
+            success = commit.success();
+        } else if (committed && checkpoint != null) {
+            if (written) {
+                onStored(checkpoint);
+            } else {
+                storeNow(checkpoint);
+            }
+        } else if (written && !committed) {
+            // The database may have committed although the commit threw.
+            stored = SingletonSupplier.of(() -> {
+                store.awaitCommit(claimed.record());
+                return store.checkpoint(claimed.record());
+            });
+        }
+    }
+
+    @Override
+    public void succeedWithTransaction(Outcome.Succeeded outcome, Runnable lastCheck) {
+        Objects.requireNonNull(joinTransaction()).succeed(() -> {
+            TaskRecord running = Transitions.withProgress(claimed.record(), claimed.progress());
+            TaskRecord succeeded = rules.step(claimed, outcome, null).apply(running);
+            lastCheck.run();
+            return new AttemptCommit.Success(outcome, succeeded);
+        });
+    }
+
+    @Override
+    public Outcome.@Nullable Succeeded committedSuccess() {
+        return success == null ? null : success.outcome();
+    }
+
+    /** Returns the record of the success that a transaction has committed, or null. */
+    @Nullable
+    TaskRecord committedRecord() {
+        return success == null ? null : success.record();
+    }
+
+    /** Turns the failure after a broken commit into an interruption. If the success was committed, the store rejects either outcome. */
+    @Nullable
+    Outcome excuseLostCommit(@Nullable Outcome outcome) {
+        TaskRecord task = claimed.record();
+        boolean runsAgain = lostLastCommit
+                && outcome instanceof Outcome.Failed
+                && TaskRuns.rerunsOnNodeLoss(task)
+                && task.attempts().stream()
+                                .filter(TaskAttempt::wasInterruptedOrLost)
+                                .count()
+                        < MAX_INTERRUPTIONS;
+        return runsAgain ? Outcome.Unknown.interrupted("the database connection broke during the commit") : outcome;
+    }
+
+    /** Returns the checkpoint of the calling thread's transaction, or else the committed one. */
+    Optional<Entry> latestCheckpoint() {
+        return Optional.ofNullable(store.currentTransaction())
+                .map(transaction -> commits.get(transaction.identity()))
+                .map(AttemptCommit::checkpoint)
+                .or(() -> Optional.ofNullable(deferred.get(Thread.currentThread())))
+                .or(() -> JournalWriter.retryDuringOutage(stored));
+    }
+
+    /** Returns how many children were submitted before the latest checkpoint. */
+    int checkpointChildren() {
+        return latestCheckpoint().map(Entry::children).orElse(0);
+    }
+
+    @Override
     public <T> Optional<T> checkpoint(Class<T> type) {
-        String json = claimed.record().checkpoint();
+        String json = latestCheckpoint().map(Entry::text).orElse(null);
         if (json == null) {
             return Optional.empty();
         }
@@ -111,11 +231,47 @@ final class AttemptJournal implements Journal {
         } catch (CodecException e) {
             throw new TaskStoreException(String.valueOf(e.getMessage()), e);
         }
+        if (!store.fits(json)) {
+            throw new TaskStoreException(
+                    "The checkpoint of task " + claimed + " is too large for the task store: " + json.length()
+                            + " characters of JSON. Store the data elsewhere and save a reference as the checkpoint.",
+                    null);
+        }
+        // A task that runs in a loop may have no other way to notice the interrupt.
+        if (Thread.currentThread().isInterrupted() && savedAfterInterrupt.getAndSet(true)) {
+            throw new TaskStoreException(
+                    "Task " + claimed + " was interrupted and has already saved its last checkpoint. Stop the attempt.",
+                    new InterruptedException());
+        }
         BatchStaging children = staging;
-        String checkpoint = children == null ? json : children.withPosition(json);
-        ChangeWriter.WriteResult result;
+        Entry checkpoint = new Entry(
+                claimed.record(),
+                JournalStore.Kind.CHECKPOINT,
+                children == null ? json : children.withPosition(json),
+                0);
+        AttemptCommit commit = joinTransaction();
+        if (commit != null) {
+            commit.saveCheckpoint(checkpoint);
+        } else if (Transaction.isWriting()) {
+            storeAfterCommit(checkpoint);
+        } else {
+            storeNow(checkpoint);
+        }
+    }
+
+    private void storeAfterCommit(Entry checkpoint) {
+        deferred.put(Thread.currentThread(), checkpoint);
+        Transaction.onCompletion(completion -> {
+            if (deferred.remove(Thread.currentThread(), checkpoint) && completion == Transaction.Completion.COMMITTED) {
+                storeNow(checkpoint);
+            }
+        });
+    }
+
+    private void storeNow(Entry checkpoint) {
+        boolean written;
         try {
-            result = await(writer.change(claimed, record -> withCheckpoint(record, checkpoint)));
+            written = await(writer.write(checkpoint));
         } catch (InterruptedException | TimeoutException e) {
             Thread.currentThread().interrupt();
             throw new TaskStoreException(
@@ -128,40 +284,31 @@ final class AttemptJournal implements Journal {
                     : new TaskStoreException(
                             "The checkpoint of task " + claimed + " could not be stored", e.getCause());
         }
-        if (result == ChangeWriter.WriteResult.TOO_LATE) {
+        if (!written) {
             throw new TaskStoreException(
                     "The checkpoint of task " + claimed
                             + " is not stored, because this attempt was superseded. Stop the attempt.",
                     null);
         }
+        onStored(checkpoint);
     }
 
-    /**
-     * Waits for the write. An interrupted task may save one last checkpoint without an exception. Later calls throw, because a task that
-     * runs in a loop may have no other way to notice the interrupt.
-     */
-    private <T> T await(Future<T> pendingWrite) throws InterruptedException, ExecutionException, TimeoutException {
-        if (!Thread.interrupted()) {
-            return pendingWrite.get();
-        }
+    private void onStored(Entry checkpoint) {
+        stored = () -> Optional.of(checkpoint);
+        commits.values().forEach(AttemptCommit::onOtherCheckpoint);
+    }
+
+    /** Waits for the write, but only briefly after an interrupt. Keeps the interrupt flag. */
+    private static <T> T await(Future<T> pendingWrite)
+            throws InterruptedException, ExecutionException, TimeoutException {
         try {
-            if (savedAfterInterrupt.getAndSet(true)) {
-                throw new InterruptedException();
+            return pendingWrite.get();
+        } catch (InterruptedException e) {
+            try {
+                return pendingWrite.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            } finally {
+                Thread.currentThread().interrupt();
             }
-            return pendingWrite.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
-        } finally {
-            Thread.currentThread().interrupt();
         }
-    }
-
-    private TaskRecord withCheckpoint(TaskRecord record, String json) {
-        TaskRecord after = Transitions.withProgress(record, record.progress(), json);
-        if (!store.fits(after)) {
-            throw new TaskStoreException(
-                    "The checkpoint of task " + record + " is too large for the task store: " + json.length()
-                            + " characters of JSON. Store the data elsewhere and save a reference as the checkpoint.",
-                    null);
-        }
-        return after;
     }
 }

@@ -17,6 +17,8 @@ import org.hatask.BatchResult;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.ChangeWriter.WriteResult;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -64,6 +66,8 @@ final class AttemptRunner {
     private final Consumer<ClaimedTask> onCapacity;
     private final OutcomeRules rules;
     private final ChangeWriter changeWriter;
+    private final JournalWriter journalWriter;
+    private final Consumer<TaskChange> onStored;
     private final LongAdder supersededOutcomes = new LongAdder();
     private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
 
@@ -119,6 +123,8 @@ final class AttemptRunner {
         this.onCapacity = onCapacity;
         this.rules = new OutcomeRules(
                 store, codec, registry, () -> dependencies.cluster().view().members());
+        this.onStored = writer.onStored();
+        this.journalWriter = new JournalWriter(store.journal());
         this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
     }
 
@@ -214,7 +220,7 @@ final class AttemptRunner {
             return;
         }
         excuseIfShuttingDown(claimed);
-        AttemptJournal journal = new AttemptJournal(claimed, changeWriter, store, codec);
+        AttemptJournal journal = new AttemptJournal(claimed, journalWriter, store.journal(), codec, rules);
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(attempt, () -> readArguments(task, record, call.arguments()), journal);
@@ -236,8 +242,13 @@ final class AttemptRunner {
                     timeout + TIMEOUT_GRACE.toNanos());
         }
         whenComplete(awaited, (result, error) -> {
+            TaskRecord committed = journal.committedRecord();
+            if (committed != null) {
+                finishCommitted(claimed, committed);
+                return;
+            }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> step = finalStep(claimed, result, error);
+            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.excuseLostCommit(result), error);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,
@@ -307,6 +318,15 @@ final class AttemptRunner {
         onCapacity.accept(claimed);
     }
 
+    /** Finishes a task whose own transaction has written the final change. */
+    private void finishCommitted(ClaimedTask claimed, TaskRecord succeeded) {
+        claimedTasks.finish(claimed);
+        onStored.accept(new TaskChange(claimed.record(), succeeded));
+        claimed.setRecord(succeeded);
+        remove(claimed, WriteResult.WRITTEN, null);
+        startWaitingTasks();
+    }
+
     /** Releases a FINISHING task that was never started, so that any node can claim the task. */
     void release(ClaimedTask claimed) {
         writeFinalChange(claimed, this::releaseNow, null);
@@ -314,8 +334,8 @@ final class AttemptRunner {
 
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
-        String progress = claimed.removeProgress();
-        UnaryOperator<TaskRecord> change = record -> step.apply(withProgress(record, progress));
+        String progress = claimed.progress();
+        UnaryOperator<TaskRecord> change = record -> step.apply(Transitions.withProgress(record, progress));
         whenComplete(changeWriter.change(claimed, change), (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {
@@ -395,14 +415,16 @@ final class AttemptRunner {
         for (ClaimedTask claimed : claimedTasks.all()) {
             String progress = claimed.startProgressWrite(nanoTime.getAsLong());
             if (progress != null) {
-                writeInBackground(claimed, record -> withProgress(record, progress))
-                        .whenComplete((result, error) -> claimed.finishProgressWrite());
+                journalWriter
+                        .write(new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
+                        .whenComplete((written, error) -> {
+                            claimed.finishProgressWrite();
+                            if (error != null) {
+                                log.warn("The progress of task {} could not be stored and is dropped", claimed, error);
+                            }
+                        });
             }
         }
-    }
-
-    private static TaskRecord withProgress(TaskRecord record, @Nullable String progress) {
-        return progress == null ? record : Transitions.withProgress(record, progress, record.checkpoint());
     }
 
     /** Writes a change for which no phase of the task waits, and logs a failure. */
@@ -410,7 +432,7 @@ final class AttemptRunner {
         return changeWriter.change(claimed, step).whenComplete((result, error) -> {
             if (error != null) {
                 log.warn(
-                        "A progress or status update of task {} could not be stored and is dropped. The stored record"
+                        "A status update of task {} could not be stored and is dropped. The stored record"
                                 + " may be outdated until the next write",
                         claimed,
                         error);
@@ -446,6 +468,7 @@ final class AttemptRunner {
                 });
             }
         }
+        journalWriter.close();
         changeWriter.close(atMost);
         return allEnded;
     }

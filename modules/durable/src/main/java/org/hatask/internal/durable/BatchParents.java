@@ -14,6 +14,7 @@ import org.hatask.BatchState;
 import org.hatask.HaTasks;
 import org.hatask.TaskContext;
 import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.Children;
@@ -65,7 +66,12 @@ final class BatchParents implements Children.Factory {
         TaskRecord record = journal instanceof AttemptJournal stored ? stored.record() : null;
         // A version without `then` still continues the batch of an earlier attempt, whose children would otherwise be
         // lost.
-        Optional<BatchStaging.Position> resumed = BatchStaging.Position.of(record == null ? null : record.checkpoint());
+        Optional<BatchStaging.Position> resumed = BatchStaging.Position.of(
+                journal instanceof AttemptJournal stored
+                        ? stored.latestCheckpoint()
+                                .map(JournalStore.Entry::text)
+                                .orElse(null)
+                        : null);
         if (task.then() == null && resumed.isEmpty()) {
             return null;
         }

@@ -56,6 +56,7 @@ final class ClaimedTask {
     private volatile boolean outOfMemory;
 
     // Guarded by this object's monitor.
+    private @Nullable String progress;
     private @Nullable String unwrittenProgress;
     private boolean writingProgress;
     private long nextProgressNanos;
@@ -157,8 +158,11 @@ final class ClaimedTask {
         return outOfMemory;
     }
 
-    synchronized void setProgress(String text) {
-        unwrittenProgress = text;
+    synchronized void setProgress(@Nullable String text) {
+        progress = text != null && text.length() > TaskRecord.MAX_PROGRESS
+                ? text.substring(0, TaskRecord.MAX_PROGRESS)
+                : text;
+        unwrittenProgress = progress;
     }
 
     /** Returns the progress to write now, or null. Allows one write at a time, so that writes do not pile up in a store outage. */
@@ -168,18 +172,17 @@ final class ClaimedTask {
         }
         writingProgress = true;
         nextProgressNanos = nowNanos + PROGRESS_INTERVAL.toNanos();
-        return removeProgress();
+        unwrittenProgress = null;
+        return progress;
     }
 
     synchronized void finishProgressWrite() {
         writingProgress = false;
     }
 
-    /** Removes and returns the unwritten progress, or returns null if there is none. The caller must write the progress. */
-    synchronized @Nullable String removeProgress() {
-        String text = unwrittenProgress;
-        unwrittenProgress = null;
-        return text;
+    /** Returns the latest progress, which the final change stores in the record. */
+    synchronized @Nullable String progress() {
+        return progress;
     }
 
     @Override

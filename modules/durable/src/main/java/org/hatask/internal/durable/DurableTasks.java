@@ -494,14 +494,18 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     @Override
     public Optional<DurableTask> find(String taskId) {
         requireArgument(taskId, "id of the task");
-        return manager.find(taskId).map(TaskRecord::view);
+        return manager.find(taskId).map(this::viewWithProgress);
     }
 
     @Override
     public Optional<DurableTask> find(String task, String idempotencyKey) {
         requireArgument(task, "name of the task");
         requireArgument(idempotencyKey, "idempotency key");
-        return manager.find(task, idempotencyKey).map(TaskRecord::view);
+        return manager.find(task, idempotencyKey).map(this::viewWithProgress);
+    }
+
+    private DurableTask viewWithProgress(TaskRecord task) {
+        return manager.journal().withProgress(List.of(task)).get(0).view();
     }
 
     @Override
@@ -509,7 +513,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             @Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
         requireArgument(states, "set of states");
         TaskQuery.Position position = after == null ? null : TaskQuery.Position.of(after);
-        return manager.list(new TaskQuery(task, states, position, atMost)).stream()
+        return manager.journal().withProgress(manager.list(new TaskQuery(task, states, position, atMost))).stream()
                 .map(TaskRecord::view)
                 .toList();
     }

@@ -25,6 +25,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -446,6 +447,11 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return namesOf(task).stream()
                 .flatMap(name -> store().find(name, key).stream())
                 .findFirst();
+    }
+
+    /** Returns the checkpoints and the progress of the tasks. */
+    public JournalStore journal() {
+        return store().journal();
     }
 
     /** Returns the name and the former names of a task. */

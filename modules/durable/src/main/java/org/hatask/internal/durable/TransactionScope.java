@@ -192,13 +192,25 @@ public final class TransactionScope implements TransactionSynchronization {
      * @return false if the action will not run, because {@link TransactionObserver} does not observe that transaction
      */
     public static boolean runBeforeCommit(Object resource, Consumer<TransactionStatus> action) {
-        Optional<TransactionScope> owner = Stream.concat(
+        Optional<TransactionScope> owner = ownerOf(resource);
+        owner.ifPresent(scope -> scope.lastWrites.add(action));
+        return owner.isPresent();
+    }
+
+    /** Passes to the action whether the transaction that has bound the resource is known to have committed. */
+    public static void runAtCompletion(Object resource, Consumer<Boolean> action) {
+        ownerOf(resource)
+                .orElseGet(TransactionScope::currentOrNew)
+                .actions
+                .add(completion -> action.accept(completion == Completion.COMMITTED));
+    }
+
+    private static Optional<TransactionScope> ownerOf(Object resource) {
+        return Stream.concat(
                         Stream.ofNullable(current()),
                         Stream.ofNullable(SUSPENDED.get()).flatMap(Deque::stream))
                 .filter(scope -> scope.resources.contains(resource))
                 .findFirst();
-        owner.ifPresent(scope -> scope.lastWrites.add(action));
-        return owner.isPresent();
     }
 
     /** Throws the exception that was passed to {@link #preventCommit}, or runs the actions of {@link #runBeforeCommit}. */

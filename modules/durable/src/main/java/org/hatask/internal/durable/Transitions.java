@@ -302,6 +302,11 @@ public final class Transitions {
         return task.edit(draft -> draft.dueAt = time);
     }
 
+    /** Sets the progress of the running attempt, unless the text is null. */
+    public static TaskRecord withProgress(TaskRecord task, @Nullable String text) {
+        return text == null ? task : withProgress(task, text, null);
+    }
+
     /** Stores the progress and the checkpoint of the running attempt. Called by the worker. */
     public static TaskRecord withProgress(
             TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {

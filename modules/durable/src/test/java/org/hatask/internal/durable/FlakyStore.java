@@ -48,7 +48,8 @@ public final class FlakyStore {
                         return proxy;
                     }
                     NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
-                    boolean local = method.getDeclaringClass() == Object.class;
+                    boolean local = method.getDeclaringClass() == Object.class
+                            || method.getName().equals("journal");
                     if (state == NetworkState.DISCONNECTED && !local) {
                         throw new StoreUnavailableException("cut off", null);
                     }

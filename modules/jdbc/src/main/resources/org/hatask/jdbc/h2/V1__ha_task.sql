@@ -114,6 +114,23 @@ CREATE INDEX IF NOT EXISTS ha_task_history_ended ON ha_task_history (cluster, ba
 CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, key_hash, task, state, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index);
 
+-- The latest checkpoint of a task. It is not in the row of the task, because a transaction of the task
+-- at REPEATABLE READ could not store its success in a row that has changed meanwhile.
+CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
+    cluster          VARCHAR NOT NULL,
+    id               VARCHAR NOT NULL PRIMARY KEY,
+    content          CLOB NOT NULL,
+    children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    encryption_key   VARCHAR
+);
+
+-- The latest progress text of a running task. The end of an attempt copies the text into the row of the task.
+CREATE TABLE IF NOT EXISTS ha_task_progress (
+    cluster          VARCHAR NOT NULL,
+    id               VARCHAR NOT NULL PRIMARY KEY,
+    content          CLOB NOT NULL
+);
+
 -- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (
     cluster          VARCHAR NOT NULL,

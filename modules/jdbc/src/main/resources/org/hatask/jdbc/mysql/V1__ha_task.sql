@@ -113,6 +113,23 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     INDEX ha_task_history_in_batch (batch_id, batch_index)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
+-- The latest checkpoint of a task. It is not in the row of the task, because a transaction of the task
+-- at REPEATABLE READ could not store its success in a row that has changed meanwhile.
+CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    content          LONGTEXT NOT NULL,
+    children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
+-- The latest progress text of a running task. The end of an attempt copies the text into the row of the task.
+CREATE TABLE IF NOT EXISTS ha_task_progress (
+    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    content          LONGTEXT NOT NULL
+) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
+
 -- The idempotency keys of the tasks in the task table and in the history table.
 -- Keys are stored as UTF-8 bytes, because MySQL ignores trailing spaces when comparing text.
 CREATE TABLE IF NOT EXISTS ha_task_key (

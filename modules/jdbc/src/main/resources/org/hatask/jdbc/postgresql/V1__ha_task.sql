@@ -122,6 +122,23 @@ CREATE INDEX IF NOT EXISTS ha_task_history_by_key ON ha_task_history (cluster, k
     WHERE key_hash IS NOT NULL AND submitted_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id, batch_index) WHERE batch_id IS NOT NULL;
 
+-- The latest checkpoint of a task. It is not in the row of the task, because a transaction of the task
+-- at REPEATABLE READ could not store its success in a row that has changed meanwhile.
+CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    content          TEXT NOT NULL,
+    children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    encryption_key   TEXT
+);
+
+-- The latest progress text of a running task. The end of an attempt copies the text into the row of the task.
+CREATE TABLE IF NOT EXISTS ha_task_progress (
+    cluster          TEXT COLLATE "C" NOT NULL,
+    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    content          TEXT NOT NULL
+);
+
 -- The idempotency keys of the tasks in the task table and in the history table.
 CREATE TABLE IF NOT EXISTS ha_task_key (
     cluster          TEXT COLLATE "C" NOT NULL,

@@ -7,6 +7,13 @@ import { rateCurve } from './console.rates.js';
 import { url } from './console.route.js';
 import { counted, duration, isoMillis, number, plural, rate } from './console.text.js';
 
+const PROMISES = {
+  EXACTLY_ONCE: 'commits exactly once',
+  EXACTLY_ONCE_IF_COMPLETE: 'commits exactly once with a completed future',
+  AT_LEAST_ONCE: 'at least once',
+  AT_MOST_ONCE: 'at most once',
+};
+
 /** Renders the statistics of some of the report's tasks. */
 export function calls(report, tasks) {
   return section({ id: 'calls', title: 'Calls', note: tasks.length === report.tasks.length && callsNote(report) }, tasks.length === 0
@@ -28,7 +35,7 @@ function callRow(task, members) {
   const missing = Object.entries(task.missingOn);
   return h('tr', { 'data-key': task.name },
     rowHeader(link(url('tasks', { name: task.name }), task.name)),
-    cell('Role', task.role),
+    cell('Role', task.role, h('small', null, PROMISES[task.promise])),
     figure('Calls', number(task.calls)),
     cell('Rate', h('span', { class: 'rate' }, rate(task.perSecond)), task.calls > 0 && sparkline(rateCurve(task.name))),
     figure('Median', time(task.p50Millis)),

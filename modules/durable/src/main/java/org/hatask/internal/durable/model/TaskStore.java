@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.hatask.BatchState;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.schedule.ScheduleStore;
@@ -58,6 +59,9 @@ public interface TaskStore extends AutoCloseable {
      * the commit.
      */
     boolean joinsTransaction();
+
+    /** Returns whether the store joins every writing transaction on this data source. Does not access the database. */
+    boolean joinsTransactionsOf(DataSource dataSource);
 
     /** Returns the tasks with these ids, in any order. Unknown ids are left out. */
     List<TaskRecord> find(Collection<String> ids);
@@ -275,6 +279,9 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the store of the schedules, which uses the same connections. Does not block. */
     ScheduleStore schedules();
+
+    /** Returns the checkpoints and the progress of the tasks. */
+    JournalStore journal();
 
     /** Returns the oldest {@linkplain TaskRecord#failedAt unresolved failures} of each task name, in no order. Polled by every node. */
     List<FailedRun> failedRuns(int atMostPerName);

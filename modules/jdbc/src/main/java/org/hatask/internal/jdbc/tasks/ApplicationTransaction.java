@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TransactionScope;
@@ -24,7 +25,9 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 
 /**
  * Runs statements in the application's transaction on the calling thread, so that a submitted task is committed or
@@ -32,6 +35,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the thread. This class never borrows a connection, and never commits, rolls back or configures one. Thread-safe.
  */
 final class ApplicationTransaction {
+
+    private static final boolean HIBERNATE_PRESENT = Stream.of(
+                    "org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder")
+            .allMatch(name -> ClassUtils.isPresent(name, ApplicationTransaction.class.getClassLoader()));
 
     private final DataSource dataSource;
     private final TaskStoreConnections connections;
@@ -78,6 +85,11 @@ final class ApplicationTransaction {
             }
         }
         return null;
+    }
+
+    /** Returns whether every writing transaction on the data source can be joined. */
+    boolean alwaysJoins(DataSource other) {
+        return withoutProxies(other) == dataSource && !isRouted();
     }
 
     private boolean usesStoreDataSource(DataSource boundDataSource, ConnectionHolder holder) {
@@ -130,8 +142,37 @@ final class ApplicationTransaction {
         }
 
         /** Returns whether JPA or Hibernate commits the connection. See {@link #belongsToTransaction}. */
-        boolean isManagedByOrm() {
+        private boolean isManagedByOrm() {
             return !holder.isSynchronizedWithTransaction();
+        }
+
+        /** Runs the action after the last write of the application, in the latest callback that the transaction offers. */
+        void beforeCommit(Runnable action) {
+            if (isManagedByOrm()
+                    && HIBERNATE_PRESENT
+                    && HibernateCommit.runAfterFlush(holder.getConnection(), action)) {
+                return;
+            }
+            boolean observed = TransactionScope.runBeforeCommit(holder, status -> {
+                if (isManagedByOrm()) {
+                    // Another JPA provider. The transaction manager translates the exceptions.
+                    status.flush();
+                }
+                action.run();
+            });
+            if (!observed && TransactionSynchronizationManager.isSynchronizationActive()) {
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void beforeCommit(boolean readOnly) {
+                        action.run();
+                    }
+                });
+            }
+        }
+
+        /** Returns false if a routing data source has sent this transaction to another database. */
+        boolean reachesStore(SqlSession session) throws SQLException {
+            return !isRouted() || locate(session).equals(polledLocation());
         }
 
         ConnectionHolder holder() {
@@ -177,12 +218,7 @@ final class ApplicationTransaction {
      * key, because the key may have changed since the transaction got its connection.
      */
     private void requirePolledTable(String task, SqlSession session) throws SQLException {
-        Location expected = polledLocation;
-        if (expected == null) {
-            expected = connections.runAutoCommit(this::locate);
-            polledLocation =
-                    expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
-        }
+        Location expected = polledLocation();
         Location actual = locate(session);
         if (!actual.equals(expected)) {
             throw new TaskStoreException(
@@ -193,6 +229,16 @@ final class ApplicationTransaction {
                             + " after the commit.",
                     null);
         }
+    }
+
+    private Location polledLocation() {
+        Location expected = polledLocation;
+        if (expected == null) {
+            expected = connections.runAutoCommit(this::locate);
+            polledLocation =
+                    expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
+        }
+        return expected;
     }
 
     private Location locate(SqlSession session) throws SQLException {

@@ -3,15 +3,10 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.hatask.internal.durable.Lane;
-import org.hatask.internal.durable.TransactionScope;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
-import org.springframework.transaction.support.TransactionSynchronization;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /**
  * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} after the last write of the transaction.
@@ -19,10 +14,6 @@ import org.springframework.util.ClassUtils;
  * is submitted even later keeps the position of its insert, which is higher. The thread of the transaction owns the instance.
  */
 final class CommitOrder {
-
-    private static final boolean HIBERNATE_PRESENT = Stream.of(
-                    "org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder")
-            .allMatch(name -> ClassUtils.isPresent(name, CommitOrder.class.getClassLoader()));
 
     private static final String SET_POSITION = "UPDATE {tasks} SET place = :place WHERE id = :id";
 
@@ -54,33 +45,9 @@ final class CommitOrder {
         }
         List<String> ids = transaction.orderedTasks();
         if (ids.isEmpty()) {
-            new CommitOrder(transaction, ordered.get(0), encrypted).schedule();
+            transaction.beforeCommit(new CommitOrder(transaction, ordered.get(0), encrypted)::finish);
         }
         ordered.forEach(task -> ids.add(task.id()));
-    }
-
-    /** Uses the latest callback that the transaction offers. */
-    private void schedule() {
-        if (transaction.isManagedByOrm()
-                && HIBERNATE_PRESENT
-                && HibernateCommit.runAfterFlush(transaction.holder().getConnection(), this::finish)) {
-            return;
-        }
-        boolean observed = TransactionScope.runBeforeCommit(transaction.holder(), status -> {
-            if (transaction.isManagedByOrm()) {
-                // Another JPA provider. The transaction manager translates the exceptions.
-                status.flush();
-            }
-            finish();
-        });
-        if (!observed && TransactionSynchronizationManager.isSynchronizationActive()) {
-            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
-                @Override
-                public void beforeCommit(boolean readOnly) {
-                    finish();
-                }
-            });
-        }
     }
 
     private void finish() {

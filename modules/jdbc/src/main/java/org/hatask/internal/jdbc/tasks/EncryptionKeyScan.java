@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
@@ -53,6 +54,11 @@ final class EncryptionKeyScan {
     /** In this order, a pass does not miss a task that moves to the history. */
     private static final List<Table> TABLES = List.of(
             new Table("{tasks}", Column.ENCRYPTED, Column::boundTo, "state <> 'RUNNING'"),
+            new Table(
+                    "{checkpoints}",
+                    List.of("content"),
+                    row -> JournalTables.boundTo(JournalStore.Kind.CHECKPOINT, row),
+                    "NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = :id AND t.state = 'RUNNING')"),
             new Table("{history}", Column.ENCRYPTED, Column::boundTo, "TRUE"),
             new Table("{batches}", List.of("details"), row -> row.getString("id"), "TRUE"),
             new Table("{chunks}", List.of("details"), row -> row.getString("id"), "TRUE"));

@@ -29,6 +29,7 @@ import org.hatask.internal.durable.model.ChildCounts;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
@@ -117,6 +118,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
     private final TaskUpdates updates;
+    private final JournalTables journal;
     private final TaskHistory history;
     private final TaskQueries queries;
     private final CorruptRowQuarantine quarantine;
@@ -169,6 +171,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         quarantine = new CorruptRowQuarantine(connections);
         history = new TaskHistory(connections);
         updates = new TaskUpdates(connections, quarantine);
+        journal = new JournalTables(connections, transaction);
         schedules = new ScheduleTable(connections, transaction, updates);
         keyScan = forWorker ? new EncryptionKeyScan(pools.requests(), schedules, System::nanoTime) : reserved.keyScan;
         vacuum = forWorker ? new VacuumWatch(pools.requests()) : reserved.vacuum;
@@ -316,6 +319,16 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         return insertion.isOneStatement(connections.database())
                 ? connections.runAutoCommit(insertion::write)
                 : connections.runInTransaction(insertion::write);
+    }
+
+    @Override
+    public boolean joinsTransactionsOf(DataSource dataSource) {
+        return transaction.alwaysJoins(dataSource);
+    }
+
+    @Override
+    public JournalStore journal() {
+        return journal;
     }
 
     @Override
@@ -469,7 +482,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean runMaintenance() {
-        return laneMaintenance.run();
+        boolean hasMore = laneMaintenance.run();
+        return journal.deleteUnused() || hasMore;
     }
 
     @Override

@@ -57,6 +57,8 @@ final class TaskTables {
                         Map.entry("history", table + "_history"),
                         Map.entry("secrets", table + "_secret"),
                         Map.entry("keys", table + "_key"),
+                        Map.entry("checkpoints", table + "_checkpoint"),
+                        Map.entry("progress", table + "_progress"),
                         Map.entry("workers", table + "_worker"),
                         Map.entry("control", settings.prefix() + "control"),
                         Map.entry("lanes", table + "_lane"),

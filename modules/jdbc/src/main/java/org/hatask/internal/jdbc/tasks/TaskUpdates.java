@@ -39,13 +39,13 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
             WHERE id IN (:ids) AND {filter state = 'RUNNING' AND NOT cancel_requested} ORDER BY id {lock}
             """;
 
-    private static final String INSERT_INTO_HISTORY = "INSERT INTO {history} (cluster, %s) VALUES ({cluster}, %s)"
+    static final String INSERT_INTO_HISTORY = "INSERT INTO {history} (cluster, %s) VALUES ({cluster}, %s)"
             .formatted(
                     Column.join(Column.IN_HISTORY, Column::name),
                     Column.join(Column.IN_HISTORY, column -> ":" + column.name()));
 
     /** The columns that identify a claim, and those that a success changes. */
-    private static final List<Column> SUCCESS_COLUMNS = Stream.of(
+    static final List<Column> SUCCESS_COLUMNS = Stream.of(
                     "id",
                     "claim_no",
                     "version",

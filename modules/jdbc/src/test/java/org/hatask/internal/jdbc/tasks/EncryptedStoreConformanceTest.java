@@ -75,7 +75,19 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         open(Mode.ON, KEY);
-        Stream.of("", "_history", "_key", "_worker", "_lane", "_signal", "_rate", "_batch", "_chunk", "_activity")
+        Stream.of(
+                        "",
+                        "_history",
+                        "_key",
+                        "_checkpoint",
+                        "_progress",
+                        "_worker",
+                        "_lane",
+                        "_signal",
+                        "_rate",
+                        "_batch",
+                        "_chunk",
+                        "_activity")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         jdbc.execute("DELETE FROM ha_control");
         store = openFirst(Mode.ON, KEY);

@@ -1,0 +1,75 @@
+package org.hatask.internal.durable.model;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stores the checkpoints and the progress of tasks. They are kept apart from the record of the task, because a transaction at REPEATABLE
+ * READ cannot store the success in a row that has changed since its snapshot. Thread-safe.
+ */
+public interface JournalStore {
+
+    enum Kind {
+        CHECKPOINT,
+        PROGRESS
+    }
+
+    /**
+     * Replaces the earlier entry of its task and kind.
+     *
+     * @param task the record of the claim
+     * @param children how many children the task had submitted before a checkpoint
+     */
+    record Entry(TaskRecord task, Kind kind, String text, int children) {}
+
+    /** Returns whether the store accepts a checkpoint of this size. */
+    boolean fits(String checkpoint);
+
+    /** Writes the entries whose claim still exists, and returns them. Never joins a transaction of the application. */
+    List<Entry> write(List<Entry> entries);
+
+    /**
+     * Returns the committed checkpoint of a task.
+     *
+     * @throws org.hatask.TaskStoreException if this node cannot decrypt the checkpoint
+     */
+    Optional<Entry> checkpoint(TaskRecord task);
+
+    boolean hasCheckpoint(String taskId);
+
+    /** Returns the tasks, with the latest progress in those that are running. */
+    List<TaskRecord> withProgress(List<TaskRecord> tasks);
+
+    /** Waits until the database has ended a transaction of the task whose commit got no response. */
+    void awaitCommit(TaskRecord task);
+
+    /** Returns the writing transaction of the calling thread on the store's data source, or null. */
+    @Nullable
+    TaskTransaction currentTransaction();
+
+    /**
+     * A transaction of the application in a running task. Each write locks the row of the task, and returns false if the claim has ended
+     * or a cancellation is requested. Used only by the thread of the transaction.
+     */
+    interface TaskTransaction {
+
+        /** Returns an object that is the same for all instances of one transaction. */
+        Object identity();
+
+        /** Runs the writes just before the commit. Skips them if the transaction was routed to another database. */
+        void beforeCommit(Runnable writes);
+
+        /** Reports whether the transaction is known to have committed. A rollback to an earlier savepoint also reports false. */
+        void onCompletion(Consumer<Boolean> action);
+
+        /** Checks the claim, and stores the checkpoint unless it is null. */
+        boolean keepClaim(TaskRecord task, @Nullable Entry checkpoint);
+
+        boolean storeSuccess(TaskRecord succeeded);
+
+        /** Returns whether the connection broke during or after a write. */
+        boolean hasLostConnection();
+    }
+}

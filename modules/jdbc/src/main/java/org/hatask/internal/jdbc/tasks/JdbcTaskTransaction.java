@@ -1,0 +1,188 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.hatask.internal.durable.TransactionScope;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlStates;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+
+/**
+ * Writes the state of a running task in the transaction of that task. From the write to the commit, the database closes the connection if
+ * it is idle for {@value #IDLE_SECONDS} seconds, so that a frozen node cannot keep the row locked. The thread of the transaction owns the
+ * instance.
+ */
+final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
+
+    private static final Logger log = LoggerFactory.getLogger(JdbcTaskTransaction.class);
+
+    private static final int IDLE_SECONDS = 10;
+    private static final int VALIDATION_SECONDS = 2;
+
+    /**
+     * PostgreSQL would scan a small table. It would then reject one of any two SERIALIZABLE tasks that overlap, and keep that plan when
+     * the table grows.
+     */
+    private static final String BEFORE_IN_POSTGRESQL =
+            "SET LOCAL idle_in_transaction_session_timeout = '%ss'; SET LOCAL enable_seqscan = off; "
+                    .formatted(IDLE_SECONDS);
+
+    /** The deferred triggers of the application still have to run. */
+    private static final String AFTER_IN_POSTGRESQL = "; SET LOCAL enable_seqscan TO DEFAULT";
+
+    /** MySQL has no idle timeout for a single transaction. The variable keeps the original value of the session. */
+    private static final String LIMIT_IN_MYSQL =
+            "SET @ha_wait_timeout = CAST(COALESCE(@ha_wait_timeout, @@wait_timeout) AS UNSIGNED), wait_timeout = "
+                    + IDLE_SECONDS;
+
+    private static final String RESTORE_IN_MYSQL = "SET wait_timeout = @ha_wait_timeout";
+
+    private static final String IS_HELD =
+            "id = :id AND {filter claim_no = :claim_no AND state = 'RUNNING' AND NOT cancel_requested}";
+
+    private static final String LOCK_CLAIM = "SELECT id FROM {tasks} {primaryKey} WHERE " + IS_HELD + " FOR UPDATE";
+
+    private static final String DELETE = "DELETE FROM {tasks} WHERE " + IS_HELD;
+
+    private static final String SUCCEED_IN_POSTGRESQL = """
+            WITH ended AS (%s RETURNING *) INSERT INTO {history} (cluster, %s) SELECT cluster, %s FROM ended RETURNING id
+            """.formatted(
+                    DELETE,
+                    Column.join(Column.IN_HISTORY, Column::name),
+                    Column.join(
+                            Column.IN_HISTORY,
+                            column -> (TaskUpdates.SUCCESS_COLUMNS.contains(column) ? ":" : "") + column.name()));
+
+    private final ApplicationTransaction.Joinable transaction;
+    private final JournalTables journal;
+
+    /** The connection of the driver, because Hibernate may release the pooled one with the commit. Null before the write. */
+    private @Nullable Connection written;
+
+    JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) {
+        this.transaction = transaction;
+        this.journal = journal;
+    }
+
+    @Override
+    public Object identity() {
+        return transaction.holder();
+    }
+
+    @Override
+    public void beforeCommit(Runnable writes) {
+        transaction.beforeCommit(() -> {
+            if (run(transaction::reachesStore)) {
+                writes.run();
+            }
+        });
+    }
+
+    @Override
+    public void onCompletion(Consumer<Boolean> action) {
+        TransactionScope.runAtCompletion(transaction.holder(), action);
+    }
+
+    @Override
+    public boolean keepClaim(TaskRecord task, JournalStore.@Nullable Entry checkpoint) {
+        return write(session -> {
+            boolean held = matches(session, LOCK_CLAIM, claimOf(task));
+            if (held && checkpoint != null) {
+                journal.save(session, checkpoint.kind(), List.of(checkpoint));
+            }
+            return held;
+        });
+    }
+
+    @Override
+    public boolean storeSuccess(TaskRecord succeeded) {
+        return write(session -> session.database() == Database.POSTGRESQL
+                ? matches(
+                        session,
+                        SUCCEED_IN_POSTGRESQL,
+                        journal.connections().values(TaskUpdates.SUCCESS_COLUMNS, succeeded))
+                : session.update(DELETE, claimOf(succeeded)) > 0
+                        && session.update(
+                                        TaskUpdates.INSERT_INTO_HISTORY,
+                                        journal.connections().values(Column.IN_HISTORY, succeeded))
+                                > 0);
+    }
+
+    private static Map<String, ?> claimOf(TaskRecord task) {
+        return Map.of("id", task.id(), "claim_no", task.claimNo());
+    }
+
+    /** Returns whether the statement returns a row. In PostgreSQL, the settings are sent in the same round trip. */
+    private static boolean matches(SqlSession session, String sql, Map<String, ?> parameters) throws SQLException {
+        String statements =
+                session.database() == Database.POSTGRESQL ? BEFORE_IN_POSTGRESQL + sql + AFTER_IN_POSTGRESQL : sql;
+        SqlSession caching = new SqlSession(session.connection(), session.dialect(), session.timeoutSeconds(), true);
+        return caching.withStatement(statements, parameters, statement -> {
+            boolean hasRows = statement.execute();
+            while (!hasRows && statement.getUpdateCount() >= 0) {
+                hasRows = statement.getMoreResults();
+            }
+            return statement.getResultSet().next();
+        });
+    }
+
+    private boolean write(SqlCallback<SqlSession, Boolean> work) {
+        return run(session -> {
+            Connection connection =
+                    DataSourceUtils.getTargetConnection(session.connection()).unwrap(Connection.class);
+            written = connection;
+            if (session.database() == Database.MYSQL) {
+                execute(session.connection(), LIMIT_IN_MYSQL);
+                onCompletion(committed -> restoreTimeout(connection));
+            }
+            return work.run(session);
+        });
+    }
+
+    private static void restoreTimeout(Connection connection) {
+        try {
+            execute(connection, RESTORE_IN_MYSQL);
+        } catch (SQLException e) {
+            log.debug("The wait_timeout of a broken connection is not restored", e);
+        }
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private boolean run(SqlCallback<SqlSession, Boolean> work) {
+        try {
+            return work.run(journal.connections().session(transaction.holder().getConnection()));
+        } catch (SQLException e) {
+            // A conflict between the application's transactions can appear at any statement, and its retry rules expect
+            // Spring's type.
+            throw SqlStates.isRolledBack(e)
+                    ? new CannotAcquireLockException(String.valueOf(e.getMessage()), e)
+                    : journal.connections().translate(e);
+        }
+    }
+
+    @Override
+    public boolean hasLostConnection() {
+        try {
+            return written != null && !written.isValid(VALIDATION_SECONDS);
+        } catch (SQLException e) {
+            return true;
+        }
+    }
+}

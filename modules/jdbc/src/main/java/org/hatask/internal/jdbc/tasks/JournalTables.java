@@ -1,0 +1,205 @@
+package org.hatask.internal.jdbc.tasks;
+
+import io.micrometer.observation.transport.Kind;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Implements the journal with one table for each kind of entry. Rows outlive their task until {@link #deleteUnused}. Thread-safe. */
+record JournalTables(TaskStoreConnections connections, ApplicationTransaction application) implements JournalStore {
+
+    private static final Logger log = LoggerFactory.getLogger(JournalTables.class);
+
+    private static final String CLAIMS = """
+            SELECT id, claim_no FROM {tasks} {primaryKey} WHERE id IN (:ids) AND {filter state = 'RUNNING'} ORDER BY id
+            """;
+
+    private static final String LOCK_CLAIMS = CLAIMS + " FOR UPDATE";
+
+    private static final String UPSERT = """
+            {h2 MERGE}{mysql INSERT}{postgresql INSERT} INTO %1$s (cluster, id, %2$s) {h2 KEY (id)} VALUES ({cluster}, :id, %3$s)
+            {postgresql ON CONFLICT (id) DO UPDATE SET %4$s} {mysql ON DUPLICATE KEY UPDATE %4$s}
+            """;
+
+    private static final String SAVE_CHECKPOINT = upsert("{checkpoints}", "content", "children", "encryption_key");
+    private static final String SAVE_PROGRESS = upsert("{progress}", "content");
+    private static final String SELECT_CHECKPOINT = "SELECT id, content, children FROM {checkpoints} WHERE id = :id";
+    private static final String SELECT_PROGRESS = "SELECT id, content FROM {progress} WHERE id IN (:ids)";
+
+    private static final String UNUSED = """
+            SELECT id FROM %s j WHERE cluster = {cluster} AND (SELECT 1 FROM {tasks} t WHERE t.id = j.id) IS NULL LIMIT :atMost
+            """;
+
+    private static final List<String> TABLES = List.of("{checkpoints}", "{progress}");
+
+    private static String upsert(String table, String... columns) {
+        String assignments = Stream.of(columns)
+                .map("%1$s = {postgresql EXCLUDED.%1$s}{mysql VALUES(%1$s)}"::formatted)
+                .collect(Collectors.joining(", "));
+        return UPSERT.formatted(table, String.join(", ", columns), ":" + String.join(", :", columns), assignments);
+    }
+
+    @Override
+    public boolean fits(String checkpoint) {
+        return checkpoint.length() <= connections.settings().maxPayload();
+    }
+
+    @Override
+    public List<Entry> write(List<Entry> entries) {
+        return connections.runInTransaction(session -> {
+            List<Entry> held = new ArrayList<>();
+            for (Kind kind : Kind.values()) {
+                for (List<Entry> part : SqlSession.partition(
+                        entries.stream().filter(entry -> entry.kind() == kind).toList())) {
+                    // Progress takes no lock, so that it never waits for the commit of its task.
+                    List<Map.Entry<String, Long>> claims = session.query(
+                            kind == Kind.CHECKPOINT ? LOCK_CLAIMS : CLAIMS,
+                            Map.of(
+                                    "ids",
+                                    part.stream()
+                                            .map(entry -> entry.task().id())
+                                            .toList()),
+                            row -> Map.entry(row.getString("id"), row.getLong("claim_no")));
+                    part.stream()
+                            .filter(entry -> claims.contains(
+                                    Map.entry(entry.task().id(), entry.task().claimNo())))
+                            .forEach(held::add);
+                }
+                save(session, kind, held);
+            }
+            return held;
+        });
+    }
+
+    /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
+    void save(SqlSession session, Kind kind, List<Entry> entries) throws SQLException {
+        Map<String, Entry> latest = new TreeMap<>();
+        entries.stream()
+                .filter(entry -> entry.kind() == kind)
+                .forEach(entry -> latest.put(entry.task().id(), entry));
+        session.batch(kind == Kind.CHECKPOINT ? SAVE_CHECKPOINT : SAVE_PROGRESS, latest.values(), this::parameters);
+    }
+
+    private Map<String, ?> parameters(Entry entry) {
+        EncryptedColumns encrypted = connections.encryptedColumns();
+        String id = entry.task().id();
+        String content = Objects.requireNonNull(
+                encrypted.seal(boundTo(id, entry.kind(), entry.children()), "content", entry.text()));
+        Object key = SqlSession.nullable(encrypted.keyForWriting(), Types.VARCHAR);
+        return Map.of("id", id, "content", content, "children", entry.children(), "encryption_key", key);
+    }
+
+    static String boundTo(Kind kind, ResultSet row) throws SQLException {
+        return boundTo(row.getString("id"), kind, kind == Kind.CHECKPOINT ? row.getInt("children") : 0);
+    }
+
+    private static String boundTo(String id, Kind kind, int children) {
+        return kind + "/" + children + "/" + id;
+    }
+
+    private String content(Kind kind, ResultSet row) throws SQLException {
+        return Objects.requireNonNull(connections.encryptedColumns().open(boundTo(kind, row), "content", row));
+    }
+
+    @Override
+    public Optional<Entry> checkpoint(TaskRecord task) {
+        try {
+            return connections.queryOne(
+                    SELECT_CHECKPOINT,
+                    Map.of("id", task.id()),
+                    row -> new Entry(task, Kind.CHECKPOINT, content(Kind.CHECKPOINT, row), row.getInt("children")));
+        } catch (IllegalArgumentException e) {
+            throw new TaskStoreException(
+                    "The checkpoint of task " + task + " cannot be read: " + e.getMessage()
+                            + ". Add its key to ha.security.accepted-keys, or delete its row in the table of checkpoints, and retry the task.",
+                    e);
+        }
+    }
+
+    @Override
+    public boolean hasCheckpoint(String taskId) {
+        return connections
+                .queryOne(SELECT_CHECKPOINT, Map.of("id", taskId), row -> true)
+                .isPresent();
+    }
+
+    @Override
+    public List<TaskRecord> withProgress(List<TaskRecord> tasks) {
+        List<String> running = tasks.stream()
+                .filter(task -> task.state() == TaskState.RUNNING)
+                .map(TaskRecord::id)
+                .toList();
+        Map<String, String> progress = new HashMap<>();
+        try {
+            for (List<String> ids : SqlSession.partition(running)) {
+                connections
+                        .query(
+                                SELECT_PROGRESS,
+                                Map.of("ids", ids),
+                                row -> Map.entry(row.getString("id"), content(Kind.PROGRESS, row)))
+                        .forEach(row -> progress.put(row.getKey(), row.getValue()));
+            }
+        } catch (IllegalArgumentException e) {
+            log.debug("The progress of running tasks cannot be decrypted, and is not shown", e);
+        }
+        return tasks.stream()
+                .map(task -> Transitions.withProgress(task, progress.get(task.id())))
+                .toList();
+    }
+
+    @Override
+    public void awaitCommit(TaskRecord task) {
+        connections.runReadCommitted(
+                session -> session.query(LOCK_CLAIMS, Map.of("ids", List.of(task.id())), row -> true));
+    }
+
+    @Override
+    public @Nullable TaskTransaction currentTransaction() {
+        ApplicationTransaction.Joinable joinable = application.current();
+        return joinable == null || !TransactionSynchronizationManager.isSynchronizationActive()
+                ? null
+                : new JdbcTaskTransaction(joinable, this);
+    }
+
+    /** Deletes a batch of rows whose tasks cannot run again. Returns whether more may be left. */
+    boolean deleteUnused() {
+        Set<String> ids = new TreeSet<>();
+        for (String table : TABLES) {
+            ids.addAll(connections.query(
+                    UNUSED.formatted(table), Map.of("atMost", SqlSession.MAX_LIST), row -> row.getString("id")));
+        }
+        return !ids.isEmpty()
+                && connections.runInTransaction(session -> {
+                    delete(session, ids);
+                    return ids.size() >= SqlSession.MAX_LIST;
+                });
+    }
+
+    static void delete(SqlSession session, Collection<String> ids) throws SQLException {
+        for (String table : TABLES) {
+            session.batch("DELETE FROM " + table + " WHERE id = :id", ids, id -> Map.of("id", id));
+        }
+    }
+}
