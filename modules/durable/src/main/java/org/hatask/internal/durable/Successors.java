@@ -34,10 +34,9 @@ record Successors(TaskStore store) {
     void cancelPredecessor(TaskRecord task) {
         String id = task.flow().predecessor();
         if (id != null) {
-            store.replace(store.find(List.of(id)).stream()
-                    .filter(Transitions::isWaiting)
-                    .map(earlier -> Transitions.cancel(earlier, store.now()))
-                    .toList());
+            store.change(
+                    List.of(id),
+                    earlier -> Transitions.isWaiting(earlier) ? Transitions.cancel(earlier, store.now()) : earlier);
         }
     }
 }

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the version check
+ * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the row lock
  * of the store rejects the second write.
  *
  * <p>Each node registers in the task store as a <em>worker</em> with a lease; see {@link WorkerLease}. The supervisor removes the

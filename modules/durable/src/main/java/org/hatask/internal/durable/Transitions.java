@@ -15,8 +15,8 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines the state machine of a durable task. Each method returns a new record with the version of the given record, so that
- * {@link TaskStore#replace(java.util.List)} accepts the new record only if the task has not changed meanwhile. The store itself makes the
+ * Defines the state machine of a durable task. Each method returns a new record, and is used as a rule of the
+ * {@link TaskStore}. The store itself makes the
  * transition {@link TaskRecord#claimedBy}.
  *
  * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim starts an attempt and makes the task

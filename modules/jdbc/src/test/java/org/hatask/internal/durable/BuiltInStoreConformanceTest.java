@@ -75,7 +75,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
 
     /** Stores the change, and checks that the store returns the record unchanged. */
     public TaskRecord change(TaskRecord changed) {
-        assertThat(storeUnderTest().replace(List.of(changed))).containsExactly(true);
+        assertThat(TestWrites.write(storeUnderTest(), changed)).isTrue();
         TaskRecord kept = find(changed.id());
         assertThat(kept).isEqualTo(changed.withVersion(changed.version() + 1));
         return kept;

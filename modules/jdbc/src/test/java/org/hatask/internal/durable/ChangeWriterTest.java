@@ -59,7 +59,7 @@ class ChangeWriterTest {
                 TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 2)));
         TaskRecord pending = kept(id);
         TaskRecord leased = pending.claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN);
-        assertThat(store.replace(List.of(leased))).containsExactly(true);
+        assertThat(TestWrites.write(store, leased)).isTrue();
         return new ClaimedTask(WORKER, Mockito.mock(TaskDefinition.class), kept(id), 0, 0, List.of());
     }
 
@@ -138,7 +138,7 @@ class ChangeWriterTest {
     void stepIsAppliedAgainAfterAConcurrentChange() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.cancel(kept("a"), store.now())));
+        TestWrites.write(store, Transitions.cancel(kept("a"), store.now()));
 
         assertThat(get(writer.change(
                         claimed,
@@ -153,8 +153,8 @@ class ChangeWriterTest {
     void changeOfATaskClaimedByAnotherWorkerComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
-        store.replace(List.of(kept("a").claimedBy(new Lease("other.1", "n2"), store.now(), 0, NodeLoss.RERUN)));
+        TestWrites.write(store, Transitions.markLost(kept("a"), store.now(), "it died", 2));
+        TestWrites.write(store, kept("a").claimedBy(new Lease("other.1", "n2"), store.now(), 0, NodeLoss.RERUN));
         TaskRecord others = kept("a");
 
         assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
@@ -165,8 +165,8 @@ class ChangeWriterTest {
     void changeOfATaskThatTheSameWorkerHasClaimedAgainComesTooLate() throws Exception {
         ClaimedTask claimed = claimed("a");
         get(start(claimed));
-        store.replace(List.of(Transitions.markLost(kept("a"), store.now(), "it died", 2)));
-        store.replace(List.of(kept("a").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN)));
+        TestWrites.write(store, Transitions.markLost(kept("a"), store.now(), "it died", 2));
+        TestWrites.write(store, kept("a").claimedBy(LEASE, store.now(), 0, NodeLoss.RERUN));
 
         assertThat(get(succeed(claimed))).isEqualTo(WriteResult.TOO_LATE);
         assertThat(kept("a").state()).isEqualTo(TaskState.RUNNING);

@@ -51,7 +51,7 @@ class LongRunDetectorTest {
     }
 
     private void change(String id, UnaryOperator<TaskRecord> step) {
-        store.replace(store.find(List.of(id)).stream().map(step).toList());
+        TestWrites.writeAll(store, store.find(List.of(id)).stream().map(step).toList());
     }
 
     private void succeedAfter(long seconds, String id) {

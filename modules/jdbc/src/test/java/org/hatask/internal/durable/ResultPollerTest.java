@@ -34,7 +34,7 @@ class ResultPollerTest {
         TaskRecord task = submit("t");
         CompletableFuture<TaskRecord> first = watch.register("t");
         CompletableFuture<TaskRecord> second = watch.register("t");
-        store.replace(List.of(Transitions.cancel(task, store.now())));
+        TestWrites.write(store, Transitions.cancel(task, store.now()));
 
         for (int i = 0; i < 10; i++) {
             nanos.addAndGet(Duration.ofSeconds(1).toNanos());

@@ -29,7 +29,7 @@ public final class StoreLoad {
 
     /** Stores the changes and returns the records with their new versions. Throws on a version conflict. */
     public static List<TaskRecord> replaceAll(TaskStore store, List<TaskRecord> changed) {
-        if (store.replace(changed).contains(false)) {
+        if (TestWrites.writeAll(store, changed).contains(false)) {
             throw new IllegalStateException("A task was changed concurrently");
         }
         return changed.stream()

@@ -26,7 +26,7 @@ class SuccessorsTest {
     }
 
     private TaskRecord change(String id, UnaryOperator<TaskRecord> rule) {
-        store.replace(List.of(rule.apply(find(id))));
+        TestWrites.write(store, rule.apply(find(id)));
         return find(id);
     }
 

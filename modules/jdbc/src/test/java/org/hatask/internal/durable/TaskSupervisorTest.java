@@ -103,7 +103,7 @@ class TaskSupervisorTest {
     }
 
     private TaskRecord change(TaskRecord changed) {
-        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        assertThat(TestWrites.write(store, changed)).isTrue();
         return task(changed.id());
     }
 
@@ -325,9 +325,11 @@ class TaskSupervisorTest {
                 .map(id -> TaskRecord.submitted(
                         id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1))
                 .toList());
-        store.replace(store.find(ids).stream()
-                .map(task -> Transitions.cancel(task, store.now().minus(before)))
-                .toList());
+        TestWrites.writeAll(
+                store,
+                store.find(ids).stream()
+                        .map(task -> Transitions.cancel(task, store.now().minus(before)))
+                        .toList());
     }
 
     private void runHousekeepingAfter(Duration time) {

@@ -136,14 +136,8 @@ final class SimulatedTaskStore {
         return after == before ? Optional.empty() : Optional.of(new TaskChange(before, put(after)));
     }
 
-    public List<Boolean> replace(List<TaskRecord> changed) {
-        return changed.stream()
-                .map(task -> update(List.of(), List.of(), List.of(task)))
-                .toList();
-    }
-
     private TaskRecord put(TaskRecord task) {
-        tasks.put(task.id(), task.withVersion(task.version() + 1));
+        tasks.put(task.id(), task);
         return tasks.get(task.id());
     }
 
@@ -151,16 +145,18 @@ final class SimulatedTaskStore {
         schedules.putIfAbsent(schedule.key().task(), schedule);
     }
 
-    public boolean update(List<Schedule> changed, List<TaskRecord> newTasks, List<TaskRecord> changedTasks) {
+    public boolean update(List<Schedule> changed, List<TaskRecord> newTasks, List<TaskChange> changedTasks) {
         if (changed.stream().anyMatch(row -> schedules.get(row.key().task()).version() != row.version())
-                || changedTasks.stream().anyMatch(task -> tasks.get(task.id()).version() != task.version())) {
+                || changedTasks.stream().anyMatch(change -> !change.before()
+                        .equals(tasks.get(change.before().id())))) {
             return false;
         }
         if (!newTasks.isEmpty()) {
             tasks.values().removeIf(task -> task.state() == TaskState.SUCCEEDED);
         }
         changed.forEach(row -> schedules.put(row.key().task(), withNextVersion(row)));
-        Stream.concat(newTasks.stream(), changedTasks.stream()).forEach(this::put);
+        Stream.concat(newTasks.stream(), changedTasks.stream().map(TaskChange::after))
+                .forEach(this::put);
         return true;
     }
 

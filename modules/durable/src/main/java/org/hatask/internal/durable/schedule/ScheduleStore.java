@@ -3,6 +3,7 @@ package org.hatask.internal.durable.schedule;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
@@ -20,11 +21,11 @@ public interface ScheduleStore {
     void insert(Schedule schedule);
 
     /**
-     * Makes all writes in one transaction, or none if a schedule or a changed task has another version in the store.
+     * Makes all writes in one transaction, or none if a schedule has another version in the store, or a task has changed or is locked.
      *
      * @return whether the writes were made
      */
-    boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskRecord> changedTasks);
+    boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskChange> changedTasks);
 
     default boolean update(Schedule... schedules) {
         return update(List.of(schedules), List.of(), List.of());

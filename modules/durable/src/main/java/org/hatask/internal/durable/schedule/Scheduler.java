@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
@@ -128,7 +129,10 @@ final class Scheduler {
     private boolean endRun(Schedule schedule, String runId) {
         TaskRecord run = find(runId).orElse(null);
         if (run != null && schedule.isOutdated(run)) {
-            store.update(List.of(schedule.withRun(null)), List.of(), List.of(Transitions.cancel(run, tasks.now())));
+            store.update(
+                    List.of(schedule.withRun(null)),
+                    List.of(),
+                    List.of(new TaskChange(run, Transitions.cancel(run, tasks.now()))));
         } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
             return false;
         } else if (run != null) {
@@ -153,10 +157,10 @@ final class Scheduler {
     private void finish(Schedule schedule, TaskRecord run) {
         TaskRecord earlier = unresolvedFailure(schedule).orElse(null);
         Schedule after = schedule.afterRun(run, earlier, node.lease());
-        List<TaskRecord> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
+        List<TaskChange> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
                 .filter(task -> task.failedAt() != null
                         && !task.id().equals(after.history().failedRunId()))
-                .map(this::resolve)
+                .map(task -> new TaskChange(task, resolve(task)))
                 .toList();
         store.update(List.of(after), List.of(), resolved);
     }

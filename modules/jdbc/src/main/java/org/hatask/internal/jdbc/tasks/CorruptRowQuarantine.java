@@ -5,9 +5,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
@@ -28,7 +25,7 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
     private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
     private static final String QUARANTINE_ROW =
-            "UPDATE {table} SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND version = :version AND state = :state";
+            "UPDATE {table} SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND claim_no = :claimNo AND state = :state";
 
     /** The check time of 0 puts the row where {@link BatchQueries#countUnreadable} finds it. */
     private static final String QUARANTINE_BATCH = """
@@ -37,7 +34,7 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             """.formatted(BatchQueries.QUARANTINE_PREFIX);
 
     private static final String ALSO_IN_HISTORY =
-            "SELECT t.id, t.version, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
+            "SELECT t.id, t.claim_no, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
 
     /** Quarantines the corrupt rows and returns the tasks of the other rows. */
     List<TaskRecord> filter(TaskRows rows) {
@@ -61,15 +58,14 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
      * has a row with their id.
      *
      * @param failure the error of the statement that tried to move the tasks
-     * @return the ids of the duplicate tasks; never empty
      * @throws TaskStoreException the given failure, if no duplicate id caused the failure
      */
-    Set<String> quarantineDuplicates(Supplier<List<String>> ids, TaskStoreException failure) {
+    void quarantineDuplicates(List<String> ids, TaskStoreException failure) {
         if (failure instanceof StoreUnavailableException) {
             throw failure;
         }
         List<CorruptRow> rows = new ArrayList<>();
-        for (List<String> batch : SqlSession.partition(ids.get())) {
+        for (List<String> batch : SqlSession.partition(ids)) {
             rows.addAll(connections.query(
                     ALSO_IN_HISTORY,
                     Map.of("ids", batch),
@@ -79,11 +75,10 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
             throw failure;
         }
         rows.stream().filter(row -> !row.state().equals(TaskRows.QUARANTINED)).forEach(this::quarantine);
-        return rows.stream().map(CorruptRow::id).collect(Collectors.toSet());
     }
 
     private void quarantine(CorruptRow row) {
-        Map<String, ?> parameters = Map.of("id", row.id(), "version", row.version(), "state", row.state());
+        Map<String, ?> parameters = Map.of("id", row.id(), "claimNo", row.claimNo(), "state", row.state());
         try {
             // The history may have an intact row with the same id, which must stay unchanged.
             if (connections.runInTransaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0

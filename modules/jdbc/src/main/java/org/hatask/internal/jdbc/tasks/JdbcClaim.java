@@ -16,7 +16,6 @@ import java.util.stream.Collectors;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
-import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
@@ -134,7 +133,7 @@ final class JdbcClaim {
 
     /** Reads a window of the range number {@code #}, without locks. */
     private static final String WINDOW = """
-            (SELECT # AS range_number, id, version, due_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
+            (SELECT # AS range_number, id, claim_no, due_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
              FROM {tasks} t {byDueTime}
              WHERE {inQueue} AND due_at BETWEEN :first# AND :last# AND due_at <= {now} AND signature = :signature#
              {order} {direction} LIMIT :size)
@@ -150,18 +149,19 @@ final class JdbcClaim {
             .replace("{direction}", "DESC");
 
     /**
-     * Locks the candidates that have not changed since they were read, provided that the worker is still registered.
+     * Locks the candidates that are still due and were not claimed since they were read, provided that the worker is still registered.
      */
     private static final String LOCK_UNCHANGED = """
             SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
-            WHERE id IN (:ids) AND CONCAT(id, '/', version) IN (:idsWithVersions)
+            WHERE id IN (:ids) AND CONCAT(id, '/', claim_no, '/', signature) IN (:candidates)
+              AND {filter {waiting} AND due_at <= {now} AND NOT {outdated}}
               AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 
     private record QueueRange(TaskQueue queue, int rank, Instant firstAt, Instant lastAt) {}
 
-    private record ClaimCandidate(QueueRange range, String id, long version, Instant dueAt, boolean claimable) {}
+    private record ClaimCandidate(QueueRange range, String id, long claimNo, Instant dueAt, boolean claimable) {}
 
     private final TaskStoreConnections connections;
     private final ClaimRequest request;
@@ -257,8 +257,9 @@ final class JdbcClaim {
                         session, ofRank.subList(from, Math.min(ofRank.size(), from + RANGES_PER_STATEMENT)), locked);
             }
         }
-        List<TaskRecord> claimed = locked.map(task -> request.claim(task, now)).tasks();
-        session.batch(TaskUpdates.UPDATE, claimed, task -> connections.values(Column.UPDATED_COLUMNS, task));
+
+        TaskUpdates.writeClaims(
+                session, locked.map(task -> request.claim(task, now)).tasks(), connections);
         return locked.map(task -> task.withVersion(task.version() + 1));
     }
 
@@ -327,7 +328,7 @@ final class JdbcClaim {
                 row -> new ClaimCandidate(
                         from.get(row.getInt("range_number")),
                         row.getString("id"),
-                        row.getLong("version"),
+                        row.getLong("claim_no"),
                         SqlTimes.require(row, "due_at"),
                         row.getInt("claimable") == 1));
     }
@@ -339,12 +340,14 @@ final class JdbcClaim {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
             List<ClaimCandidate> part = candidates.subList(from, to);
             List<String> ids = part.stream().map(ClaimCandidate::id).toList();
-            List<String> versions =
-                    part.stream().map(task -> task.id() + "/" + task.version()).toList();
+            List<String> asRead = part.stream()
+                    .map(task -> task.id() + "/" + task.claimNo() + "/"
+                            + task.range().queue().signature())
+                    .toList();
             String worker = request.holder().worker();
             locked.select(
                     LOCK_UNCHANGED,
-                    Map.of("ids", ids, "idsWithVersions", versions, "worker", worker, "atMost", stillNeeded(locked)));
+                    Map.of("ids", ids, "candidates", asRead, "worker", worker, "atMost", stillNeeded(locked)));
             from = to;
         }
     }

@@ -194,7 +194,7 @@ final class LaneTasks {
                 .sorted(Comparator.comparingInt(task -> ids.indexOf(task.id())))
                 .map(task -> request.claim(task, now))
                 .toList();
-        session.batch(TaskUpdates.UPDATE, changed, task -> connections.values(Column.UPDATED_COLUMNS, task));
+        TaskUpdates.writeClaims(session, changed, connections);
         List<TaskRecord> stored = changed.stream()
                 .map(task -> task.withVersion(task.version() + 1))
                 .toList();

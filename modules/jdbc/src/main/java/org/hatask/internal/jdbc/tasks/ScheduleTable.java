@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleStore;
@@ -90,7 +91,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     }
 
     @Override
-    public boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskRecord> changedTasks) {
+    public boolean update(List<Schedule> schedules, List<TaskRecord> newTasks, List<TaskChange> changedTasks) {
         // All nodes lock the rows in the same order.
         List<Map<String, Object>> rows = schedules.stream()
                 .sorted(Comparator.comparing(schedule -> schedule.key().task()))
@@ -105,7 +106,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
             for (Map<String, Object> row : rows) {
                 unchanged = unchanged && session.update(UPDATE, row) > 0;
             }
-            if (!unchanged || !updates.replace(session, changedTasks)) {
+            if (!unchanged || !updates.writeIfUnchanged(session, changedTasks)) {
                 session.connection().rollback();
                 return false;
             }

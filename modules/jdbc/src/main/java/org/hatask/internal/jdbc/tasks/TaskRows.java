@@ -58,11 +58,15 @@ final class TaskRows {
     private final List<CorruptRow> corrupt = new ArrayList<>();
 
     /** A row that cannot be read and is not yet quarantined. */
-    record CorruptRow(String id, long version, String task, String state, String reason) {
+    record CorruptRow(String id, long claimNo, String task, String state, String reason) {
 
         static CorruptRow of(ResultSet row, String reason) throws SQLException {
             return new CorruptRow(
-                    row.getString("id"), row.getLong("version"), row.getString("task"), row.getString("state"), reason);
+                    row.getString("id"),
+                    row.getLong("claim_no"),
+                    row.getString("task"),
+                    row.getString("state"),
+                    reason);
         }
     }
 

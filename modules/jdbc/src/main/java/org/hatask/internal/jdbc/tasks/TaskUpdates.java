@@ -27,7 +27,12 @@ import org.hatask.internal.jdbc.SqlSession;
  */
 record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
-    static final String UPDATE = update(Column.UPDATED_COLUMNS);
+    private static final List<Column> CLAIM_COLUMNS = Stream.of(
+                    "version", "state", "claim_no", "worker", "last_node_id", "running_attempt")
+            .map(Column::named)
+            .toList();
+
+    private static final String CLAIM = update(CLAIM_COLUMNS);
 
     private static final String LOCK = """
             SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
@@ -93,6 +98,12 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     static String update(List<Column> columns) {
         return "UPDATE {tasks} SET " + Column.join(columns, column -> column.name() + " = :" + column.name())
                 + " WHERE id = :id";
+    }
+
+    /** Writes the claims of tasks that the transaction has locked. */
+    static void writeClaims(SqlSession session, List<TaskRecord> claimed, TaskStoreConnections connections)
+            throws SQLException {
+        session.batch(CLAIM, claimed, task -> connections.values(CLAIM_COLUMNS, task));
     }
 
     /** Implements {@link TaskStore#succeed}. */
@@ -224,7 +235,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         try {
             return write.get();
         } catch (TaskStoreException e) {
-            quarantine.quarantineDuplicates(() -> List.copyOf(ids), e);
+            quarantine.quarantineDuplicates(List.copyOf(ids), e);
             return write.get();
         }
     }

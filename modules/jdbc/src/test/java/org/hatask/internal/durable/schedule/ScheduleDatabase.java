@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.NodeLoss;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -55,7 +56,7 @@ final class ScheduleDatabase implements AutoCloseable {
     }
 
     void clear() {
-        Stream.of("ha_schedule", "ha_task").forEach(table -> jdbc.execute("DELETE FROM " + table));
+        Stream.of("ha_schedule", "ha_task", "ha_task_history").forEach(table -> jdbc.execute("DELETE FROM " + table));
         store.workers().forEach(store::release);
         store.paused().forEach(store::resume);
     }
@@ -65,7 +66,7 @@ final class ScheduleDatabase implements AutoCloseable {
     }
 
     TaskRecord write(TaskRecord changed) {
-        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        assertThat(TestWrites.write(store, changed)).isTrue();
         return changed.withVersion(changed.version() + 1);
     }
 

@@ -20,6 +20,7 @@ import java.util.stream.IntStream;
 import org.hatask.BatchState;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.BatchRecord;
@@ -275,7 +276,7 @@ public abstract class BatchConformanceTest {
     }
 
     private void replace(TaskRecord changed) {
-        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        assertThat(TestWrites.write(store, changed)).isTrue();
     }
 
     private BatchRecord write(BatchChange change) {

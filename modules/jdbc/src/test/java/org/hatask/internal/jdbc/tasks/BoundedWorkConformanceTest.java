@@ -27,6 +27,7 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchIds;
@@ -186,7 +187,7 @@ abstract class BoundedWorkConformanceTest {
         measure("preparation", 1000, store -> {
             store.register("w.1", Duration.ofHours(1));
             store.submit(List.of(ordered(store, "halted"), ordered(store, "halted")));
-            store.replace(List.of(Transitions.park(claimOrdered(store).get(0), store.now(), "unreadable")));
+            TestWrites.write(store, Transitions.park(claimOrdered(store).get(0), store.now(), "unreadable"));
             assertThat(claimOrdered(store)).isEmpty();
         });
         if (statistics == Statistics.WHILE_SMALL) {

@@ -13,6 +13,7 @@ import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.EngineInternals;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -68,8 +69,8 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
                     .isThrownBy(() -> frozen.execute(
                             Duration.ofMinutes(1),
                             connection -> connection.inTransaction(same -> {
-                                connection.jdbc().createStatement().execute("UPDATE ha_task SET version = version + 1");
-                                return newest.replace(List.of(Transitions.cancel(task, newest.now())));
+                                connection.jdbc().createStatement().execute("UPDATE ha_task SET priority = 1");
+                                return TestWrites.write(newest, Transitions.cancel(task, newest.now()));
                             })));
         }
 
@@ -102,7 +103,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         }
         TaskRecord kept = find(task.id());
         assertThat(kept.state()).isEqualTo(TaskState.SUCCEEDED);
-        assertThat(kept.version()).isEqualTo(running.version() + 1);
+        assertThat(kept.claimNo()).isEqualTo(running.claimNo());
         assertThat(held).isEqualTo(kept);
     }
 

@@ -27,6 +27,7 @@ import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
 import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.TaskJson;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchRecord;
@@ -159,7 +160,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 Transitions.markSucceeded(running.get(0), now, "\"" + SECRET + "\""),
                 Transitions.markFailed(running.get(1), now, failure, null),
                 Transitions.withProgress(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
-        assertThat(to.replace(changed)).containsOnly(true);
+        assertThat(TestWrites.writeAll(to, changed)).containsOnly(true);
         to.runMaintenance();
         List<TaskRecord> all = new ArrayList<>(to.submit(Stream.of("s1", "s2")
                 .map(id -> TaskRecord.submitted(
@@ -175,7 +176,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     /** Releases the running task from {@link #fill}, and replaces its record in the list. */
     private static void releaseRunning(TaskStore in, List<TaskRecord> tasks) {
         TaskRecord running = tasks.remove(tasks.size() - 1);
-        in.replace(List.of(Transitions.release(running, in.now())));
+        TestWrites.write(in, Transitions.release(running, in.now()));
         tasks.addAll(in.find(List.of(running.id())));
     }
 
@@ -345,7 +346,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
             for (List<JdbcTaskStore> pair : List.of(List.of(accepting, other), List.of(other, accepting))) {
                 TaskRecord task = submitSecret(pair.get(0));
                 TaskRecord ended = Transitions.markSucceeded(claim(pair.get(1)).get(0), store.now(), "42");
-                assertThat(pair.get(1).replace(List.of(ended))).containsExactly(true);
+                assertThat(TestWrites.write(pair.get(1), ended)).isTrue();
                 assertThat(pair.get(0).find(List.of(task.id())))
                         .containsExactly(ended.withVersion(ended.version() + 1));
             }
@@ -421,7 +422,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         for (String id : ids) {
             List<TaskRecord> claimed = Awaitility.await().until(() -> rotated.claim(inOrder), any -> !any.isEmpty());
             assertThat(claimed).extracting(TaskRecord::id).containsExactly(id);
-            rotated.replace(List.of(Transitions.markSucceeded(claimed.get(0), store.now(), "null")));
+            TestWrites.write(rotated, Transitions.markSucceeded(claimed.get(0), store.now(), "null"));
         }
     }
 
@@ -476,7 +477,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(dump()).isEqualTo(unchanged);
         assertThat(output).doesNotContain("All tasks in table");
 
-        before.replace(List.of(Transitions.markSucceeded(running, store.now(), "42")));
+        TestWrites.write(before, Transitions.markSucceeded(running, store.now(), "42"));
         scan(open(Mode.ON, KEY, OLD));
         assertThat(store.find(List.of(running.id())))
                 .extracting(TaskRecord::result)
@@ -487,7 +488,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     void aRotationFindsASingleValueWithTheOldKey() {
         TaskRecord task = submitSecret(store);
         JdbcTaskStore before = open(Mode.ON, OLD, KEY);
-        before.replace(List.of(Transitions.markSucceeded(claim(before).get(0), store.now(), "42")));
+        TestWrites.write(before, Transitions.markSucceeded(claim(before).get(0), store.now(), "42"));
 
         scan(open(Mode.ON, KEY, OLD));
 

@@ -37,6 +37,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -681,7 +682,7 @@ public abstract class FlowControlConformanceTest {
     }
 
     private TaskRecord change(TaskRecord changed) {
-        assertThat(store.replace(List.of(changed))).containsExactly(true);
+        assertThat(TestWrites.write(store, changed)).isTrue();
         return changed.withVersion(changed.version() + 1);
     }
 

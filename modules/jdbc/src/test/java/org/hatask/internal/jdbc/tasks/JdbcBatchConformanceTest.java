@@ -13,6 +13,7 @@ import java.util.Set;
 import javax.sql.DataSource;
 import org.hatask.BatchState;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchChange;
 import org.hatask.internal.durable.model.BatchIds;
@@ -90,7 +91,7 @@ abstract class JdbcBatchConformanceTest extends BatchConformanceTest {
     @Test
     void aChangeRetriesAChildThatIsInTheHistory() {
         store.changeBatch(BatchChange.of(batch(ID, 0)).withSubmitted(List.of(child(0))));
-        store.replace(List.of(Transitions.cancel(child(0).withVersion(1), store.now())));
+        TestWrites.write(store, Transitions.cancel(child(0).withVersion(1), store.now()));
         store.runMaintenance();
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_history")).hasSize(1);
 

@@ -22,6 +22,7 @@ import javax.sql.DataSource;
 import org.hatask.NodeLoss;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
@@ -353,7 +354,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     private void cancel(String id) {
-        store.replace(List.of(Transitions.cancel(store.find(List.of(id)).get(0), store.now())));
+        TestWrites.write(store, Transitions.cancel(store.find(List.of(id)).get(0), store.now()));
     }
 
     private String submit(String name, String key) {
@@ -387,9 +388,11 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     /** Claims tasks, lets them succeed, and returns their ids. */
     private List<String> runNext(TaskLimit... limits) {
         List<TaskRecord> claimed = store.claim(request(limits), retries::incrementAndGet);
-        store.replace(claimed.stream()
-                .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
-                .toList());
+        TestWrites.writeAll(
+                store,
+                claimed.stream()
+                        .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                        .toList());
         return claimed.stream().map(TaskRecord::id).toList();
     }
 

@@ -37,6 +37,7 @@ import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
@@ -200,9 +201,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         store.abandoned(size);
         store.outdated(size);
         store.failedRuns(size);
-        store.replace(claimed.stream()
-                .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
-                .toList());
+        TestWrites.writeAll(
+                store,
+                claimed.stream()
+                        .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                        .toList());
         store.runMaintenance();
         assertThat(store.prune(store.now().plusSeconds(60), size)).isEqualTo(size);
     }
@@ -291,7 +294,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(other.submit(List.of(sameKey))).extracting(TaskRecord::id).containsExactly(sameKey.id());
         List<TaskRecord> claimed = other.claim(request("w.2", ALL, 10));
         assertThat(claimed).extracting(TaskRecord::id).containsExactly(sameKey.id());
-        other.replace(List.of(Transitions.cancel(Transitions.release(claimed.get(0), other.now()), other.now())));
+        TestWrites.write(other, Transitions.cancel(Transitions.release(claimed.get(0), other.now()), other.now()));
         other.runMaintenance();
         Instant later = other.now().plusSeconds(60);
         assertThat(other.prune(later, 10)).isOne();
@@ -323,7 +326,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             assertThat(newest.joinsTransaction()).isTrue();
             TaskRecord kept = submit(task);
             EngineInternals.onCompletion(heard::add);
-            assertThat(kept.version()).isEqualTo(1);
+            assertThat(kept.state()).isEqualTo(TaskState.PENDING);
             assertThat(newest.find(List.of(task.id()))).isEmpty();
             assertThat(pending(newest)).isEmpty();
             assertThat(heard).isEmpty();
@@ -392,14 +395,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord task = submit(task("mail").build(newest));
         transaction.executeWithoutResult(status -> {
             jdbc.update("INSERT INTO application VALUES (1)");
-            assertThat(newest.replace(List.of(task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN))))
-                    .containsExactly(true);
+            assertThat(TestWrites.write(
+                            newest, task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN)))
+                    .isTrue();
             TaskRecord leased = newest.find(List.of(task.id())).get(0);
             assertThat(leased.state()).isEqualTo(TaskState.RUNNING);
             // Another thread has its own transaction, which would wait here forever.
-            List<Boolean> cancelled =
-                    inOtherThread(() -> newest.replace(List.of(Transitions.markCancelled(leased, newest.now()))));
-            assertThat(cancelled).containsExactly(true);
+            boolean cancelled =
+                    inOtherThread(() -> TestWrites.write(newest, Transitions.markCancelled(leased, newest.now())));
+            assertThat(cancelled).isTrue();
             assertThat(newest.list(new TaskQuery(null, Set.of(TaskState.CANCELLED), null, 10)))
                     .hasSize(1);
             status.setRollbackOnly();
@@ -567,7 +571,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 Statement statement = claim.createStatement()) {
             claim.setAutoCommit(false);
             statement.execute(
-                    "UPDATE ha_task SET state = 'RUNNING', worker = 'w.1', running_attempt = '[[1,\"n1\",0,0,null,null,null,\"RERUN\",false]]', version = 2");
+                    "UPDATE ha_task SET state = 'RUNNING', worker = 'w.1', running_attempt = '[[1,\"n1\",0,0,null,null,null,\"RERUN\",false]]', claim_no = 1");
             Future<?> replacing = thread.submit(() -> transaction.executeWithoutResult(status -> {
                 assertThat(replaceWaiting("k", "2").flow().predecessor()).isEqualTo(first.id());
                 inOtherThread(() -> change(Transitions.cancel(find(first.id()), newest.now())));
@@ -615,9 +619,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     task("mail").key("k").build(store), task("mail").key("l").build(store)));
             List<TaskRecord> claimed = store.claim(request("w.1", ALL, 10));
             assertThat(claimed).hasSize(3);
-            assertThat(store.replace(claimed.stream()
-                            .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
-                            .toList()))
+            assertThat(TestWrites.writeAll(
+                            store,
+                            claimed.stream()
+                                    .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
+                                    .toList()))
                     .containsExactly(true, true, true);
             store.runMaintenance();
             assertThat(newest.counts().byState()).containsEntry(TaskState.SUCCEEDED, 3L);
@@ -667,8 +673,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         TaskRecord running = change(
                 submit(task("mail").build(newest)).claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
-        assertThat(newest.replace(List.of(Transitions.withProgress(running, "half\0way", null))))
-                .containsExactly(true);
+        assertThat(TestWrites.write(newest, Transitions.withProgress(running, "half\0way", null)))
+                .isTrue();
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
     }
@@ -691,7 +697,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .containsEntry(TaskState.PENDING, 1L)
                 .containsEntry(TaskState.CANCELLED, 1L);
         assertThat(submit(task("mail").key("done").build(newest))).isEqualTo(done);
-        assertThat(newest.replace(List.of(done.withVersion(7)))).containsExactly(false);
+        assertThat(TestWrites.write(newest, done.withVersion(7))).isFalse();
         assertThat(newest.prune(newest.now().plusSeconds(60), 10)).isEqualTo(1);
         assertThat(ids("ha_task_history")).isEmpty();
         TaskRecord again = task("mail").key("done").build(newest);
@@ -706,9 +712,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         newest.submit(tasks);
         List<TaskRecord> kept = newest.find(tasks.stream().map(TaskRecord::id).toList());
         assertThat(kept).hasSize(1203);
-        assertThat(newest.replace(kept.subList(3, 1203).stream()
-                        .map(task -> Transitions.cancel(task, newest.now()))
-                        .toList()))
+        assertThat(TestWrites.writeAll(
+                        newest,
+                        kept.subList(3, 1203).stream()
+                                .map(task -> Transitions.cancel(task, newest.now()))
+                                .toList()))
                 .doesNotContain(false);
         assertThat(ids("ha_task")).hasSize(3);
         assertThat(ids("ha_task_history")).hasSize(1200);
@@ -753,7 +761,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(ids("ha_task_history")).isEmpty();
         assertThat(newest.claim(request("w.1", ALL, 10)))
                 .singleElement()
-                .matches(task -> task.isHeldBy("w.1") && task.version() == retried.version() + 1);
+                .matches(task -> task.isHeldBy("w.1") && task.claimNo() == retried.claimNo() + 1);
     }
 
     @Test
@@ -824,18 +832,22 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             inOtherThread(() -> {
                 List<TaskRecord> claimed = newest.claim(request("w.1", ALL, 3));
                 assertThat(claimed).hasSize(3);
-                assertThat(newest.replace(claimed.stream()
-                                .map(task -> Transitions.markSucceeded(task, newest.now(), "1"))
-                                .toList()))
+                assertThat(TestWrites.writeAll(
+                                newest,
+                                claimed.stream()
+                                        .map(task -> Transitions.markSucceeded(task, newest.now(), "1"))
+                                        .toList()))
                         .containsOnly(true);
                 assertThat(ids("ha_task_history")).hasSize(3);
                 List<TaskRecord> open = others.stream()
                         .filter(task ->
                                 claimed.stream().noneMatch(other -> other.id().equals(task.id())))
                         .toList();
-                assertThat(newest.replace(open.stream()
-                                .map(task -> Transitions.cancel(task, newest.now()))
-                                .toList()))
+                assertThat(TestWrites.writeAll(
+                                newest,
+                                open.stream()
+                                        .map(task -> Transitions.cancel(task, newest.now()))
+                                        .toList()))
                         .containsOnly(true);
                 assertThat(newest.prune(newest.now().plusSeconds(60), 100)).isEqualTo(8);
                 return newest.submit(IntStream.range(0, 4)
@@ -854,13 +866,16 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         List<List<Boolean>> won = inParallel(6, i -> {
             List<TaskRecord> shuffled = new ArrayList<>(kept);
             Collections.shuffle(shuffled);
-            return newest.replace(shuffled.stream()
-                    .map(task -> Transitions.cancel(task, newest.now()))
-                    .toList());
+            return TestWrites.writeAll(
+                    newest,
+                    shuffled.stream()
+                            .map(task -> Transitions.cancel(task, newest.now()))
+                            .toList());
         });
         assertThat(won.stream().flatMap(List::stream).filter(Boolean::booleanValue))
                 .hasSize(40);
-        assertThat(newest.find(kept.stream().map(TaskRecord::id).toList())).allMatch(task -> task.version() == 2);
+        assertThat(newest.find(kept.stream().map(TaskRecord::id).toList()))
+                .allMatch(task -> task.state() == TaskState.CANCELLED);
         assertThat(output).doesNotContain("rolled back a transaction of the task store");
     }
 
@@ -889,7 +904,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 List<TaskRecord> done = running.stream()
                         .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                         .toList();
-                assertThat(store.replace(done)).doesNotContain(false);
+                assertThat(TestWrites.writeAll(store, done)).doesNotContain(false);
                 completed.addAndGet(done.size());
                 store.renew(me.worker(), LEASE);
                 store.expire(store.now().plusSeconds(60));
@@ -1037,9 +1052,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         List<String> changes = new ArrayList<>();
         for (long value : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, 1L << 40, -Long.MAX_VALUE, Long.MIN_VALUE}) {
-            for (String column : List.of("version", "claim_no")) {
-                changes.add(column + " = " + value);
-            }
+            changes.add("claim_no = " + value);
             jdbc.update(
                     "INSERT INTO ha_task_worker (cluster, worker, lease_end) VALUES ('shop', ?, ?)",
                     "w" + value,
@@ -1072,13 +1085,17 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         newest.release("w.1");
         newest.expire(newest.now().plusSeconds(60));
         Instant now = newest.now();
-        assertThat(newest.replace(newest.abandoned(200).stream()
-                        .map(task -> Transitions.markLost(task, now, "lost", 3))
-                        .toList()))
+        assertThat(TestWrites.writeAll(
+                        newest,
+                        newest.abandoned(200).stream()
+                                .map(task -> Transitions.markLost(task, now, "lost", 3))
+                                .toList()))
                 .containsOnly(true);
-        newest.replace(newest.outdated(200).stream()
-                .map(task -> Transitions.markExpired(task, now))
-                .toList());
+        TestWrites.writeAll(
+                newest,
+                newest.outdated(200).stream()
+                        .map(task -> Transitions.markExpired(task, now))
+                        .toList());
         newest.runMaintenance();
         assertThat(newest.prune(now.minusSeconds(60), 200)).isPositive();
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 200)))
@@ -1092,10 +1109,11 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord old = change(Transitions.cancel(submit(task("mail").build(newest)), newest.now()));
         TaskRecord planted = submit(task("mail").build(newest));
         TaskRecord honest = submit(task("mail").build(newest));
-        corrupt("ha_task_history", "version = 1, id = '" + planted.id() + "'", old);
+        corrupt("ha_task_history", "id = '" + planted.id() + "'", old);
         assertThat(newest.summaries(List.of(planted.id()))).hasSize(1);
 
-        assertThat(newest.replace(
+        assertThat(TestWrites.writeAll(
+                        newest,
                         List.of(Transitions.cancel(planted, newest.now()), Transitions.cancel(honest, newest.now()))))
                 .endsWith(true);
 
@@ -1143,7 +1161,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             transaction.executeWithoutResult(status -> {
                 jdbc.queryForList("SELECT id FROM ha_task FOR UPDATE");
                 assertThatThrownBy(() -> inOtherThread(
-                                () -> hasty.replace(List.of(Transitions.cancel(task, task.submittedAt())))))
+                                () -> TestWrites.write(hasty, Transitions.cancel(task, task.submittedAt()))))
                         .hasCauseInstanceOf(StoreUnavailableException.class)
                         .hasMessageContaining("ledger")
                         .hasMessageContaining("statement-timeout");
@@ -1165,8 +1183,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
 
                 assertThat(store.renew("w.1", LEASE)).isTrue();
-                assertThat(store.reserved().replace(List.of(Transitions.markSucceeded(claimed, store.now(), "1"))))
-                        .containsExactly(true);
+                assertThat(TestWrites.write(store.reserved(), Transitions.markSucceeded(claimed, store.now(), "1")))
+                        .isTrue();
                 assertThat(taken.isValid(10)).isTrue();
             }
         }

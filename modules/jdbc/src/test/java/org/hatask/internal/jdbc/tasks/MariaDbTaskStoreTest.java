@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
@@ -61,13 +63,13 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             jdbc.execute("SET GLOBAL read_only = 1");
             try {
                 assertThatExceptionOfType(StoreUnavailableException.class)
-                        .isThrownBy(() -> store.replace(List.of(Transitions.cancel(task, store.now()))))
+                        .isThrownBy(() -> TestWrites.write(store, Transitions.cancel(task, store.now())))
                         .withMessageContaining("read-only");
             } finally {
                 jdbc.execute("SET GLOBAL read_only = 0");
             }
-            assertThat(store.replace(List.of(Transitions.cancel(task, store.now()))))
-                    .containsExactly(true);
+            assertThat(TestWrites.write(store, Transitions.cancel(task, store.now())))
+                    .isTrue();
         }
     }
 
@@ -78,7 +80,8 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         properties.putAll(Map.of("user", server.user(), "maxAllowedPacket", "20000"));
         try (Connection connection =
                         DriverManager.getConnection(server.url().replace("jdbc:mariadb:", driver), properties);
-                PreparedStatement update = connection.prepareStatement("UPDATE ha_task SET version = 1 WHERE id = ?")) {
+                PreparedStatement update =
+                        connection.prepareStatement("UPDATE ha_task SET priority = 1 WHERE id = ?")) {
             update.setString(1, "x".repeat(30_000));
 
             assertThatExceptionOfType(SQLException.class)
@@ -102,7 +105,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                     .toList();
 
-            assertThat(store.replace(ended)).containsExactly(true, true);
+            assertThat(TestWrites.writeAll(store, ended)).containsExactly(true, true);
             store.runMaintenance();
             assertThat(ids("ha_task_history")).hasSize(2);
         }
@@ -127,15 +130,17 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
                     .toList());
             change(Transitions.cancel(kept.get(2), store.now()));
-            assertThat(store.replace(kept.stream()
-                            .map(task -> Transitions.cancel(task, store.now()))
-                            .toList()))
+            assertThat(TestWrites.writeAll(
+                            store,
+                            kept.stream()
+                                    .map(task -> Transitions.cancel(task, store.now()))
+                                    .toList()))
                     .containsExactly(true, true, false, true);
             assertThat(store.submit(List.of(
                             task("mail").key("k0").build(store),
                             task("mail").key("k9").build(store))))
-                    .extracting(TaskRecord::version)
-                    .containsExactly(2L, 1L);
+                    .extracting(TaskRecord::state)
+                    .containsExactly(TaskState.CANCELLED, TaskState.PENDING);
             register("w.1");
             assertThat(store.claim(request("w.1", ALL, 10))).hasSize(1);
             store.pause("mail");

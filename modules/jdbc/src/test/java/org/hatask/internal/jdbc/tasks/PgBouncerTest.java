@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -86,7 +87,7 @@ class PgBouncerTest {
             List<TaskRecord> ended = store.claim(request("w.1", ALL, 10)).stream()
                     .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                     .toList();
-            assertThat(store.replace(ended)).doesNotContain(false);
+            assertThat(TestWrites.writeAll(store, ended)).doesNotContain(false);
             store.runMaintenance();
             return completed.addAndGet(ended.size()) == TASKS;
         });

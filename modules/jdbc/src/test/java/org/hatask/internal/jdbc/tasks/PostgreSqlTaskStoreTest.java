@@ -7,20 +7,17 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.CleanupBlocker;
-import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
@@ -71,9 +68,11 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                     .mapToObj(i -> task("mail").key("k" + i).build(store))
                     .toList());
             assertThat(pending(newest)).containsExactlyInAnyOrderElementsOf(kept);
-            assertThat(store.replace(kept.stream()
-                            .map(task -> Transitions.cancel(task, store.now()))
-                            .toList()))
+            assertThat(TestWrites.writeAll(
+                            store,
+                            kept.stream()
+                                    .map(task -> Transitions.cancel(task, store.now()))
+                                    .toList()))
                     .containsOnly(true);
         }
     }
@@ -104,33 +103,20 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
-    void aChangeThatWaitedForAnotherOfTheSameTaskIsTooLate() throws Exception {
-        List<TaskRecord> tasks = newest.submit(IntStream.range(0, 3000)
-                .mapToObj(i -> task("mail").build(newest))
-                .toList());
-        jdbc.execute("ANALYZE ha_task");
-        for (UnaryOperator<TaskRecord> step : List.<UnaryOperator<TaskRecord>>of(
-                task -> Transitions.cancel(task, newest.now()),
-                task -> task.claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN))) {
-            TaskRecord task = newest.find(List.of(tasks.get(0).id())).get(0);
-            ExecutorService thread = Executors.newSingleThreadExecutor();
-            try (Connection other = pool.getConnection()) {
-                other.setAutoCommit(false);
-                other.createStatement()
-                        .execute("UPDATE ha_task SET version = version + 1 WHERE id = '" + task.id() + "'");
-                Future<List<Boolean>> waiting = thread.submit(() -> newest.replace(List.of(step.apply(task))));
-                eventually(() -> assertThat(jdbc.queryForObject(
-                                "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'", Integer.class))
-                        .isPositive());
-                other.commit();
-                other.setAutoCommit(true);
-
-                assertThat(waiting.get(30, TimeUnit.SECONDS)).containsExactly(false);
-            } finally {
-                thread.shutdownNow();
-            }
-            assertThat(newest.find(List.of(task.id())).get(0).state()).isEqualTo(TaskState.PENDING);
+    void aChangeThatWaitedForAnotherAppliesItsRuleToTheNewRow() throws Exception {
+        String id = submit(task("mail").build(newest)).id();
+        try (Connection other = pool.getConnection()) {
+            other.setAutoCommit(false);
+            other.createStatement().execute("UPDATE ha_task SET failures = 1");
+            Future<?> waiting =
+                    CompletableFuture.runAsync(() -> newest.change(id, task -> task.edit(draft -> draft.failures++)));
+            eventually(() -> assertThat(jdbc.queryForList("SELECT pid FROM pg_locks WHERE NOT granted"))
+                    .isNotEmpty());
+            other.commit();
+            other.setAutoCommit(true);
+            waiting.get(30, TimeUnit.SECONDS);
         }
+        assertThat(find(id).failures()).isEqualTo(2);
     }
 
     @Test
@@ -194,12 +180,11 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         TaskRecord claimed =
                                 reserved.claim(request("w.1", ALL, 1)).get(0);
                         return newest.renew("w.1", LEASE)
-                                && reserved.replace(List.of(Transitions.markSucceeded(claimed, reserved.now(), "1")))
-                                        .get(0);
+                                && TestWrites.write(reserved, Transitions.markSucceeded(claimed, reserved.now(), "1"));
                     }))
                     .isTrue();
-            assertThat(inOtherThread(() -> submit(task("mail").build(newest))).version())
-                    .isEqualTo(1);
+            assertThat(inOtherThread(() -> submit(task("mail").build(newest))).state())
+                    .isEqualTo(TaskState.PENDING);
             assertThat(blocked).noneMatch(Future::isDone);
         });
         blocked.forEach(answer -> assertThat(answer).succeedsWithin(Duration.ofSeconds(30)));

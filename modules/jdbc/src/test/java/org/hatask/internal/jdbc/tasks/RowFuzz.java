@@ -24,6 +24,7 @@ import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
@@ -154,7 +155,7 @@ class RowFuzz {
     private static void run(TaskRecord running) {
         Instant now = store.now();
         steps(running.state()).forEach(step -> step.apply(running).view());
-        store.replace(List.of(Transitions.markSucceeded(running, now, "[1]")));
+        TestWrites.write(store, Transitions.markSucceeded(running, now, "[1]"));
     }
 
     private static List<UnaryOperator<TaskRecord>> steps(TaskState state) {

@@ -16,6 +16,7 @@ import org.hatask.Misfire;
 import org.hatask.Timing;
 import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.schedule.Declarations;
 import org.hatask.internal.durable.schedule.RunHistory;
@@ -152,7 +153,10 @@ public abstract class ScheduleTableConformanceTest {
                 .isFalse();
         schedules.delete(first);
         Schedule second = schedules.find(first.key()).orElseThrow();
-        assertThat(schedules.update(List.of(second), List.of(), List.of(Transitions.cancel(run, NOW))))
+        assertThat(schedules.update(
+                        List.of(second),
+                        List.of(),
+                        List.of(new TaskChange(run.withOnFailure("outdated"), Transitions.cancel(run, NOW)))))
                 .isFalse();
 
         assertThat(store.find(List.of("r1", "r2"))).containsExactly(run.withVersion(1));

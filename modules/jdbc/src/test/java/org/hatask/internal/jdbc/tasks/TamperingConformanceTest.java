@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
+import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -91,7 +92,7 @@ abstract class TamperingConformanceTest {
 
     private String cancelled() {
         String id = waiting();
-        store().replace(List.of(Transitions.cancel(store().find(List.of(id)).get(0), store().now())));
+        TestWrites.write(store(), Transitions.cancel(store().find(List.of(id)).get(0), store().now()));
         store().runMaintenance();
         return id;
     }
