@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
+import javax.sql.DataSource;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.durable.TaskManager;
@@ -32,6 +33,7 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
 /** Tasks that catch the engine's interrupt and return, as most Java code does. */
@@ -231,14 +233,14 @@ class InterruptedTasksTest {
     void theStoreShowsTheShutdownWhileTheTaskStillRuns() {
         String id = submit("jobs.deaf", "draining");
         String node = nodeOfStart(1, "draining");
-        TaskManager other = nodes.node(node.equals("n1") ? "n2" : "n1").bean(TaskManager.class);
+        JdbcTemplate jdbc = new JdbcTemplate(nodes.node(node.equals("n1") ? "n2" : "n1").bean(DataSource.class));
+        String taskRow = "SELECT * FROM ha_task WHERE id = ?";
+        Map<String, Object> before = jdbc.queryForMap(taskRow, id);
 
         CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> nodes.restart(node));
 
-        await().pollInterval(Duration.ofMillis(10)).until(() -> {
-            TaskAttempt attempt = other.find(id).orElseThrow().attempts().get(0);
-            return attempt.end() == null && attempt.excused();
-        });
+        await().pollInterval(Duration.ofMillis(10)).until(() -> jdbc.queryForList("SELECT node_id FROM ha_worker WHERE stopping AND recover_after IS NULL", String.class).contains(node));
+        assertThat(jdbc.queryForMap(taskRow, id)).isEqualTo(before);
         gate("draining").countDown();
         restarted.join();
     }

@@ -52,10 +52,7 @@ final class StoreInternals {
 
     /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
     static void endLease(ApplicationContext survivor, HaNode lost) {
-        TaskStore store = survivor.getBean(TaskStore.class);
-        store.workers().stream()
-                .filter(worker -> worker.startsWith(lost.incarnation() + "."))
-                .forEach(store::release);
+        survivor.getBean(TaskStore.class).releaseNode(lost.incarnation(), /* hasDied= */ true);
     }
 
     /** Deletes the first stored children of the only batch that is staging. */

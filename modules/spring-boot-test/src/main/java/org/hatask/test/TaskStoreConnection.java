@@ -126,7 +126,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             case "succeed" -> Set.of();
             case "find", "summaries", "heldBy", "change", "claim", "write" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();
-            case "release", "saveActivity", "checkCleanup" -> null;
+            case "release", "markStopping", "saveActivity", "checkCleanup" -> null;
             default -> throw new StoreUnavailableException("the test has stopped or killed this node", null);
         };
     }

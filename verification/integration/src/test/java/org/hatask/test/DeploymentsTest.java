@@ -151,17 +151,18 @@ class DeploymentsTest {
         for (int start = 1; start <= 2; start++) {
             awaitStart(id, start);
             String master = cluster.master().id();
-            TaskStore store = cluster.master().bean(TaskStore.class);
-            int attempt = start;
+            JdbcTemplate jdbc = new JdbcTemplate(cluster.workers().get(0).bean(DataSource.class));
+ 
             cluster.beginStop(master);
             // A kill in the first milliseconds of a stop looks like a crash, so wait until the stop is recorded.
             await().until(() ->
-                    store.find(List.of(id)).get(0).attempts().get(attempt - 1).excused());
+                    jdbc.queryForObject("SELECT COUNT(*) FROM ha_worker WHERE stopping AND recover_after IS NULL", Integer.class) == 1);
             cluster.kill(master);
             cluster.restart(master);
         }
 
         await().until(() -> tasks().find(id).orElseThrow().state() == TaskState.SUCCEEDED);
+        assertThat(cluster.master().bean(TaskStore.class).find(List.of(id)).get(0).nodeDeaths()).isZero();
     }
 
     @Test

@@ -219,7 +219,6 @@ final class AttemptRunner {
             finish(claimed, this::releaseNow);
             return;
         }
-        excuseIfShuttingDown(claimed);
         AttemptJournal journal = new AttemptJournal(claimed, journalWriter, store.journal(), codec, rules);
         CompletableFuture<Outcome> outcome;
         try {
@@ -387,23 +386,15 @@ final class AttemptRunner {
         }
     }
 
-    /**
-     * Records in each running attempt that this node is shutting down. If the node is killed before the tasks are released, its death then
-     * does not count towards the poison limit, even if no other node noticed the shutdown.
-     */
     void recordShutdown() {
         stopReason.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
-        claimedTasks.all().forEach(this::excuseIfShuttingDown);
     }
 
-    /** Marks the running attempt so that a death of this node during the shutdown does not count towards the poison limit. */
-    private void excuseIfShuttingDown(ClaimedTask claimed) {
+    /** Returns whether this node is shutting down, so that a loss of the attempt does not count towards the poison limit. */
+    boolean isExcusedByShutdown(ClaimedTask claimed) {
         Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
-        if (stopReason.get() == StopReason.SHUTDOWN && attempt != null && !executor.isExitingJvm(attempt)) {
-            int number = claimed.record().attempt();
-            writeInBackground(claimed, record -> Transitions.excuseAttempt(record, number));
-        }
+        return stopReason.get() == StopReason.SHUTDOWN && (attempt == null || !executor.isExitingJvm(attempt));
     }
 
     /** Records that the engine has failed. Attempts that are interrupted from now on are stored as lost, as if this node had died. */
@@ -443,16 +434,16 @@ final class AttemptRunner {
     /**
      * Records the attempts that are still running as lost, and stops the writer.
      *
-     * @return false if a method that holds a limit is still running; its claim must then last until the lease expires
+     * @return false if a scheduled run or a method that holds a limit is still running; its claim must then last until the lease expires
      */
     boolean close(Duration atMost) {
         boolean allEnded = true;
         UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
-            if (claimed.state() == ClaimedTask.ClaimState.RUNNING && claimed.holdsLimit()) {
+            if (claimed.state() == ClaimedTask.ClaimState.RUNNING && (claimed.holdsLimit() || claimed.record().isExclusive())) {
                 allEnded = false;
                 log.warn(
-                        "Task {} ignores its interrupt during this node's shutdown. The task keeps its place in its limit"
+                        "Task {} ignores its interrupt during this node's shutdown. The task keeps its place in its limit or schedule"
                                 + " until ha.durable.lease has passed, so the process should end before then",
                         claimed);
             } else if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
@@ -461,7 +452,9 @@ final class AttemptRunner {
                                 + "and the task's onNodeLoss setting decides whether the task runs again",
                         claimed);
                 TaskRecord before = claimed.record();
-                writeInBackground(claimed, lost).thenAccept(result -> {
+                UnaryOperator<TaskRecord> step = isExcusedByShutdown(claimed)
+ ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt())) : lost;
+ writeInBackground(claimed, step).thenAccept(result -> {
                     if (result == WriteResult.WRITTEN) {
                         FailureLog.logIfFailed(before, claimed.record(), null);
                     }

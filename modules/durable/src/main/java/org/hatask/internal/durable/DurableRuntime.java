@@ -77,7 +77,6 @@ final class DurableRuntime {
                 registry,
                 dependencies.codec(),
                 manager.declaredTasks(),
-                settings.lease(),
                 manager::nextId,
                 this::onChanged,
                 dependencies.events());

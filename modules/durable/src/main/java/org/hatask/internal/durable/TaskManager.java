@@ -160,7 +160,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     @Override
     public void stop() {
-        runtime.ifPresent(current -> current.worker.runner().recordShutdown());
+        runtime.ifPresent(current -> current.worker.recordShutdown());
     }
 
     /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */

@@ -19,6 +19,7 @@ import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -67,11 +68,6 @@ public final class TaskSupervisor implements ClusterListener {
     /** The incarnations whose process has died. Unlike those in {@link #departedIncarnations}, they may still be members. */
     private final Set<String> deadIncarnations = ConcurrentHashMap.newKeySet();
 
-    /**
-     * The incarnations that may only be disconnected and still run their tasks, with the {@code nanoTime} at which they left the cluster.
-     */
-    private final Map<String, Long> possiblyCutOff = new ConcurrentHashMap<>();
-
     /** The previous reading of the store's clock. The next field holds the {@code nanoTime} of that reading. */
     private @Nullable Instant lastStoreTime;
 
@@ -106,7 +102,6 @@ public final class TaskSupervisor implements ClusterListener {
         for (Node node : before.members()) {
             // A draining node releases its tasks itself. This node never treats itself as departed.
             if (node.state() != NodeState.DRAINING && after.membersAndSelf().noneMatch(node::isSameProcessAs)) {
-                possiblyCutOff.put(node.incarnation(), nanoTime.getAsLong());
                 departedIncarnations.add(node.incarnation());
             }
         }
@@ -115,7 +110,6 @@ public final class TaskSupervisor implements ClusterListener {
 
     /** Makes the next round recover the tasks of this incarnation. Does not block. */
     void onProcessDied(String incarnation) {
-        possiblyCutOff.remove(incarnation);
         deadIncarnations.add(incarnation);
     }
 
@@ -126,8 +120,8 @@ public final class TaskSupervisor implements ClusterListener {
         }
         IndependentSteps steps = new IndependentSteps();
         boolean anyDied = !deadIncarnations.isEmpty();
-        steps.run(() -> releaseWorkers(deadIncarnations, "has died"));
-        steps.run(() -> releaseWorkers(departedIncarnations, "has left the cluster"));
+        steps.run(() -> releaseWorkers(deadIncarnations, /* haveDied= */ true));
+        steps.run(() -> releaseWorkers(departedIncarnations, /* haveDied= */ false));
         steps.run(this::expireLeases);
         steps.run(() -> {
             // After a death, another node may have been first to release tasks that only this node can run.
@@ -193,40 +187,35 @@ public final class TaskSupervisor implements ClusterListener {
         return nanos - expiryPausedUntilNanos >= 0;
     }
 
-    private void releaseWorkers(Set<String> incarnations, String event) {
-        if (incarnations.isEmpty()) {
-            return;
-        }
-        Set<String> goneIncarnations = Set.copyOf(incarnations);
-        for (String worker : store.workers()) {
-            if (goneIncarnations.contains(WorkerLease.incarnationOf(worker))) {
-                log.info("The node of worker {} {}; its durable tasks are reassigned", OneLine.of(worker), event);
-                store.release(worker);
+    private void releaseWorkers(Set<String> incarnations, boolean haveDied) {
+        for (String incarnation : incarnations) {
+            if (store.releaseNode(incarnation, haveDied)) {
+                String event = haveDied ? "has died" : "has left the cluster";
+                log.info("The node with incarnation {} {}; its durable tasks are reassigned", OneLine.of(incarnation), event);
             }
+            // A node that is alive after all registers as a new worker, which must keep its tasks.
+            incarnations.remove(incarnation);
         }
-        // A node that is alive after all registers as a new worker, which must keep its tasks.
-        incarnations.removeAll(goneIncarnations);
     }
 
     /** Recovers the tasks whose worker is no longer registered. Returns whether any task was changed. */
     private boolean recoverAbandoned() {
-        // With default settings, a disconnected node interrupts its runs within this time after leaving the cluster.
-        long stopNanos = lease.length().toNanos() * 2 / 5;
-        possiblyCutOff.values().removeIf(since -> nanoTime.getAsLong() - since >= stopNanos);
         boolean anyRecovered = false;
         // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
         Set<String> tried = new HashSet<>();
         long recovered;
         do {
-            List<TaskRecord> abandoned = store.abandoned(BATCH_SIZE).stream()
-                    .filter(task -> tried.add(task.id()) && !wouldOverlap(task))
+            List<TaskRecord> found = store.abandoned(BATCH_SIZE);
+            List<EndedWorker> workers = found.isEmpty() ? List.of() : store.endedWorkers();
+            List<TaskRecord> abandoned = found.stream()
+                    .filter(task -> tried.add(task.id()) && !wouldOverlap(task, workers))
                     .toList();
             Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
             // Another node may have recovered a task meanwhile, and a third may have claimed it.
             recovered = reportReassignments(writer.change(
                     byId.keySet(),
                     stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
-                            ? recover(stored, store.now())
+                            ? recover(stored, workers, store.now())
                             : stored));
             anyRecovered |= recovered > 0;
         } while (recovered > 0);
@@ -237,21 +226,19 @@ public final class TaskSupervisor implements ClusterListener {
      * Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This
      * matters only for exclusive and limited tasks.
      */
-    private boolean wouldOverlap(TaskRecord task) {
-        return task.state() == TaskState.RUNNING
-                && (task.isExclusive() && TaskRuns.rerunsOnNodeLoss(task) || holdsLimit.test(task.task()))
-                && task.lease() != null
-                && possiblyCutOff.containsKey(
-                        WorkerLease.incarnationOf(task.lease().worker()));
+    private boolean wouldOverlap(TaskRecord task, List<EndedWorker> workers) {
+        return (task.isExclusive() || task.flow().ordered() || holdsLimit.test(task.task()))
+                && workers.stream().anyMatch(worker -> worker.mayStillRun() && task.isHeldBy(worker.id()));
     }
 
     /**
      * Records the attempt as lost.
      */
-    private TaskRecord recover(TaskRecord task, Instant now) {
+    private TaskRecord recover(TaskRecord task, List<EndedWorker> workers, Instant now) {
         String reason = "Node " + nodeOf(task)
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
-        return Transitions.markLost(task, now, reason, DEATHS_TO_PARK);
+        boolean excused = workers.stream().anyMatch(worker -> worker.wasStopping() && task.isHeldBy(worker.id()));
+        return Transitions.markLost(excused ? Transitions.excuseAttempt(task, task.attempt()) : task, now, reason, DEATHS_TO_PARK);
     }
 
     private long reportReassignments(List<TaskChange> changes) {

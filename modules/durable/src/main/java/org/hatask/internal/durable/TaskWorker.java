@@ -18,6 +18,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.hatask.BatchResult;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.TaskSignals.Announcement;
 import org.hatask.internal.durable.model.CleanupBlocker;
@@ -80,6 +81,7 @@ final class TaskWorker {
     private final ScheduledExecutorService tickThread = new GuardedScheduler(1, new DaemonThreads("ha-durable-tick-"));
     private final PeriodicJob pollJob;
     private final PeriodicJob tickJob;
+    private final PeriodicJob shutdownJob;
     private final AtomicBoolean finished = new AtomicBoolean();
 
     /** Owned by the poller's thread. */
@@ -108,10 +110,11 @@ final class TaskWorker {
         registry = dependencies.registry().get();
         nodeId = dependencies.cluster().view().self().id();
         signals = new TaskSignals(dependencies.cluster()::view, dependencies.links(), this::schedule, nanoTime);
-        String incarnation = dependencies.cluster().view().self().incarnation();
+        Node self = dependencies.cluster().view().self();
         pollJob = new PeriodicJob("claim due tasks", this::poll, pollerThread, storeMonitor);
         tickJob = new PeriodicJob("check claimed tasks", this::tick, tickThread, storeMonitor);
-        lease = new WorkerLease(store, storeMonitor, incarnation, settings.lease(), nanoTime, this::onLeaseChanged);
+        shutdownJob = new PeriodicJob("record the shutdown", () -> storeShutdown(self), pollerThread, storeMonitor);
+        lease = new WorkerLease(store, storeMonitor, self, settings.lease(), nanoTime, this::onLeaseChanged);
         Predicate<String> mayUseExtraSlot =
                 task -> registry.find(task).filter(TaskDefinition::hasSchedule).isPresent();
         claimedTasks = new ClaimedTasks(
@@ -144,6 +147,7 @@ final class TaskWorker {
         new PeriodicJob("find cancelled tasks", this::findCancelled, pollerThread, storeMonitor)
                 .scheduleEvery(RECONCILE_INTERVAL);
         tickJob.scheduleEvery(TICK_INTERVAL);
+        shutdownJob.scheduleEvery(RECONCILE_INTERVAL);
     }
 
     WorkerLease lease() {
@@ -295,7 +299,21 @@ final class TaskWorker {
     /** Stops claiming and releases the tasks that have not started. Running tasks continue. */
     private void drain() {
         claimedTasks.close().forEach(runner::release);
+        recordShutdown();
+    }
+
+    /** Records that this node is shutting down, so that a kill no longer counts towards the poison limit. Does not block. */
+    void recordShutdown() {
         runner.recordShutdown();
+        shutdownJob.runSoon();
+    }
+
+    /** Runs repeatedly, because the write may fail, and because the node may register again. */
+    private void storeShutdown(Node self) {
+        List<ClaimedTask> claimed = claimedTasks.all();
+        if (!claimed.isEmpty() && claimed.stream().allMatch(runner::isExcusedByShutdown)) {
+            store.markStopping(self.incarnation());
+        }
     }
 
     /** See {@link AttemptRunner#onEngineFailure}. */

@@ -204,14 +204,19 @@ public final class Transitions {
 
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@link Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
-        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return task.edit(draft -> {
             String last = task.failure() == null
                     ? ""
                     : ", last error: " + task.failure().message();
             String message = "The time to live expired before the %s attempt (%s attempts made%s)."
                     .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
-            draft.failure = new TaskFailure(TaskFailure.Kind.EXPIRED, message, null);
+ return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
+    }
+
+    /** Fails a waiting task: PENDING or RETRY_WAIT → FAILED. */
+    public static TaskRecord failWithoutAttempt(TaskRecord task, Instant now, TaskFailure failure) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
+        return task.edit(draft -> {
+            draft.failure = failure;
             draft.endClaim(TaskState.FAILED, now);
         });
     }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -16,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * lease has expired. One lease covers all claimed tasks. A dedicated thread renews the lease five times per lease length, so neither
  * the number of tasks nor a slow task delays a renewal.
  *
- * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master. Its id is the incarnation, a dot and a
- * counter. After losing its lease, the node registers under a new id.
+ * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master. 
+ * After losing its lease, the node registers under a new id.
  *
  * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of
  * the length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
@@ -34,7 +35,7 @@ public final class WorkerLease {
 
     private final TaskStore store;
     private final TaskStoreMonitor storeMonitor;
-    private final String incarnation;
+    private final Node node;
     private final Duration length;
     private final LongSupplier nanoTime;
     private final Runnable onChanged;
@@ -57,22 +58,16 @@ public final class WorkerLease {
     WorkerLease(
             TaskStore store,
             TaskStoreMonitor storeMonitor,
-            String incarnation,
+            Node node,
             Duration length,
             LongSupplier nanoTime,
             Runnable onChanged) {
         this.store = store;
         this.storeMonitor = storeMonitor;
-        this.incarnation = incarnation;
+        this.node = node;
         this.length = length;
         this.nanoTime = nanoTime;
         this.onChanged = onChanged;
-    }
-
-    /** Returns the incarnation that has registered as this worker. */
-    public static String incarnationOf(String worker) {
-        int dot = worker.lastIndexOf('.');
-        return dot < 0 ? worker : worker.substring(0, dot);
     }
 
     void start() {
@@ -104,9 +99,9 @@ public final class WorkerLease {
                     lastRenewal = null;
                     onChanged.run(); // Another node may already be executing the tasks that run here.
                 }
-                String worker = incarnation + "." + ++registrations;
+                String worker = node.incarnation() + "." + ++registrations;
                 sendNanos = nanoTime.getAsLong();
-                store.register(worker, length);
+                store.register(worker, node.id(), node.incarnation(), length);
                 lastRenewal = new Renewal(worker, sendNanos, sendNanos);
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;

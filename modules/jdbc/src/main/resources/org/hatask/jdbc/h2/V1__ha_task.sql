@@ -147,12 +147,16 @@ CREATE TABLE IF NOT EXISTS ha_task_secret (
     PRIMARY KEY (cluster)
 );
 
--- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
-CREATE TABLE IF NOT EXISTS ha_task_worker (
+-- The registrations under which nodes claim tasks. A node that has lost its lease registers again, with a new id.
+CREATE TABLE IF NOT EXISTS ha_worker (
     cluster          VARCHAR NOT NULL,
-    worker           VARCHAR NOT NULL,
-    lease_end        BIGINT  NOT NULL,
-    PRIMARY KEY (cluster, worker)
+    id               VARCHAR NOT NULL,
+    node_id          VARCHAR NOT NULL,
+    incarnation      VARCHAR NOT NULL,                     -- one run of the node, from its start to its stop
+    lease_until      TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    stopping         BOOLEAN NOT NULL DEFAULT FALSE,       -- whether a shutdown has begun, so that a kill is no crash
+    recover_after    TIMESTAMP(3) WITH TIME ZONE,          -- null while active, then the time at which its tasks have stopped
+    PRIMARY KEY (cluster, id)
 );
 
 -- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
@@ -240,7 +244,6 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     recent_runs      VARCHAR NOT NULL,                     -- JSON, the last 20 runs
     failed_run_id    VARCHAR,                              -- the failed task that a later success resolves
     busy_until       TIMESTAMP(3) WITH TIME ZONE,          -- until when the last run has kept the next run from starting
-    not_before       TIMESTAMP(3) WITH TIME ZONE,          -- until when a lost node may still execute the last run
     encryption_key   VARCHAR,                              -- the id of the key, or null without encryption
     seal             VARCHAR NOT NULL,                     -- with encryption, authenticates the other columns
     quarantined      BOOLEAN NOT NULL DEFAULT FALSE,       -- whether a node has found the row corrupt

@@ -147,12 +147,16 @@ CREATE TABLE IF NOT EXISTS ha_task_secret (
     PRIMARY KEY (cluster)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
-CREATE TABLE IF NOT EXISTS ha_task_worker (
+-- The registrations under which nodes claim tasks. A node that has lost its lease registers again, with a new id.
+CREATE TABLE IF NOT EXISTS ha_worker (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    worker           VARCHAR(255) NOT NULL,
-    lease_end        BIGINT       NOT NULL,
-    PRIMARY KEY (cluster, worker)
+    id               VARCHAR(255) NOT NULL,
+    node_id          VARCHAR(255) NOT NULL,
+    incarnation      VARCHAR(255) NOT NULL,          -- one run of the node, from its start to its stop
+    lease_until      DATETIME(3) NOT NULL,
+    stopping         BOOLEAN NOT NULL DEFAULT FALSE, -- whether a shutdown has begun, so that a kill is no crash
+    recover_after    DATETIME(3),                    -- null while active, then the time at which its tasks have stopped
+    PRIMARY KEY (cluster, id)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
@@ -240,7 +244,6 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     recent_runs      MEDIUMTEXT NOT NULL,            -- JSON, the last 20 runs
     failed_run_id    VARCHAR(100),                   -- the failed task that a later success resolves
     busy_until       DATETIME(3),                    -- until when the last run has kept the next run from starting
-    not_before       DATETIME(3),                    -- until when a lost node may still execute the last run
     encryption_key   VARCHAR(100),                   -- the id of the key, or null without encryption
     seal             VARCHAR(100) NOT NULL,          -- with encryption, authenticates the other columns
     quarantined      BOOLEAN NOT NULL DEFAULT FALSE, -- whether a node has found the row corrupt

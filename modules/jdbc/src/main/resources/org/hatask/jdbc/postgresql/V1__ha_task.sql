@@ -155,12 +155,16 @@ CREATE TABLE IF NOT EXISTS ha_task_secret (
     PRIMARY KEY (cluster)
 );
 
--- The workers that may claim tasks. lease_end is the end of the lease, in milliseconds since 1970.
-CREATE TABLE IF NOT EXISTS ha_task_worker (
+-- The registrations under which nodes claim tasks. A node that has lost its lease registers again, with a new id.
+CREATE TABLE IF NOT EXISTS ha_worker (
     cluster          TEXT COLLATE "C" NOT NULL,
-    worker           TEXT COLLATE "C" NOT NULL,
-    lease_end        BIGINT           NOT NULL,
-    PRIMARY KEY (cluster, worker)
+    id               TEXT COLLATE "C" NOT NULL,
+    node_id          TEXT COLLATE "C" NOT NULL,
+    incarnation      TEXT COLLATE "C" NOT NULL,      -- one run of the node, from its start to its stop
+    lease_until      TIMESTAMPTZ(3) NOT NULL,
+    stopping         BOOLEAN NOT NULL DEFAULT FALSE, -- whether a shutdown has begun, so that a kill is no crash
+    recover_after    TIMESTAMPTZ(3),                 -- null while active, then the time at which its tasks have stopped
+    PRIMARY KEY (cluster, id)
 );
 
 -- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
@@ -248,7 +252,6 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     recent_runs      TEXT NOT NULL,                  -- JSON, the last 20 runs
     failed_run_id    TEXT COLLATE "C",               -- the failed task that a later success resolves
     busy_until       TIMESTAMPTZ(3),                 -- until when the last run has kept the next run from starting
-    not_before       TIMESTAMPTZ(3),                 -- until when a lost node may still execute the last run
     encryption_key   TEXT COLLATE "C",               -- the id of the key, or null without encryption
     seal             TEXT COLLATE "C" NOT NULL,      -- with encryption, authenticates the other columns
     quarantined      BOOLEAN NOT NULL DEFAULT FALSE, -- whether a node has found the row corrupt

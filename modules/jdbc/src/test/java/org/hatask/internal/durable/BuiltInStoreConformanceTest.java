@@ -82,7 +82,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     }
 
     public void register(String worker) {
-        storeUnderTest().register(worker, LEASE);
+        storeUnderTest().register(worker, "n1", "i1", LEASE);
     }
 
     /** Returns the tasks that have not started, whether or not they are due. */

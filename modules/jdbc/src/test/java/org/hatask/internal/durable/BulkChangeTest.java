@@ -21,6 +21,7 @@ import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Proof;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -75,7 +76,17 @@ class BulkChangeTest {
 
     @Test
     void thousandsOfTasksAreChangedOnceInBoundedSteps() {
-        submit("mail", 4_500);
+        cancelInSteps(4_500);
+    }
+
+    @Test
+    @Proof
+    void aLargeBacklogIsChangedOnceInBoundedSteps() {
+        cancelInSteps(100_000);
+    }
+
+    private void cancelInSteps(int count) {
+        submit("mail", count);
         submit("bill", 10);
         TaskQuery.Position next = null;
         do {
@@ -84,7 +95,7 @@ class BulkChangeTest {
             next = result.next();
         } while (next != null);
 
-        assertThat(Set.copyOf(told)).hasSize(4_500).hasSameSizeAs(told);
+        assertThat(Set.copyOf(told)).hasSize(count).hasSameSizeAs(told);
         assertThat(store.counts().byState().get(TaskState.PENDING)).isEqualTo(10);
     }
 

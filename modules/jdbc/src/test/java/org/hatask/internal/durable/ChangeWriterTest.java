@@ -46,7 +46,7 @@ class ChangeWriterTest {
 
     @BeforeEach
     void register() {
-        store.register(WORKER, Duration.ofMinutes(1));
+        store.register(WORKER, "n1", "i1", Duration.ofMinutes(1));
     }
 
     @AfterEach

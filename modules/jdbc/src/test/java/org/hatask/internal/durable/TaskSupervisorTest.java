@@ -51,8 +51,7 @@ class TaskSupervisorTest {
     private final WorkerLease lease = new WorkerLease(
             store,
             new TaskStoreMonitor(Clock.systemUTC()),
-            SELF.incarnation(),
-            Duration.ofMinutes(1),
+            SELF, Duration.ofMinutes(1),
             System::nanoTime,
             () -> {});
     private final List<TaskReassignedEvent> events = new ArrayList<>();
@@ -92,7 +91,7 @@ class TaskSupervisorTest {
     }
 
     private TaskRecord running(String id, int maxAttempts, NodeLoss onNodeLoss) {
-        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         store.submit(List.of(TaskRecord.submitted(
                 id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
         return change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
@@ -151,12 +150,54 @@ class TaskSupervisorTest {
 
         die(OTHER);
         assertThat(task("RERUN").state()).isEqualTo(TaskState.RUNNING);
-        nanos.set(lease.length().toNanos() * 2 / 5);
+        assertThat(task("FAIL").state()).isEqualTo(TaskState.RUNNING);
+        clock.ahead = lease.length();
         supervisor.supervise();
 
         assertThat(task("RERUN").state()).isEqualTo(TaskState.PENDING);
         assertThat(task("FAIL").state()).isEqualTo(TaskState.FAILED);
         assertThat(task("RERUN").dueAt()).isBeforeOrEqualTo(store.now());
+    }
+
+    @Test
+    void aNodeThatHasJustStartedAlsoWaitsForANodeThatIsCutOff() {
+        limited.add("task");
+        TaskRecord before = running("t", 2);
+        die(OTHER);
+        TaskSupervisor started = new TaskSupervisor(store, EngineInternals.writer(store), lease, nanos::get, events::add, () -> {}, limited::contains);
+
+        clock.ahead = lease.length().minusMillis(1);
+        started.supervise();
+        assertThat(task("t")).isEqualTo(before);
+
+        clock.ahead = lease.length();
+        started.supervise();
+        assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
+    }
+
+    @Test
+    void aKillDuringAShutdownIsNoNodeDeath() {
+        running("t", 1);
+        store.markStopping(OTHER.incarnation());
+
+        die(OTHER);
+
+        assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
+        assertThat(task("t").nodeDeaths()).isZero();
+    }
+
+    @Test
+    void theRowOfAnEndedWorkerIsDeletedAfterAnHour() {
+        running("t", 1);
+        die(OTHER);
+        store.runMaintenance();
+        assertThat(store.endedWorkers()).hasSize(1);
+
+        clock.ahead = Duration.ofMinutes(62);
+        store.runMaintenance();
+
+        assertThat(store.endedWorkers()).isEmpty();
+        assertThat(store.workers()).containsExactly(lease.worker());
     }
 
     @Test
@@ -171,7 +212,7 @@ class TaskSupervisorTest {
     }
 
     private void startSchedules() {
-        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
 
             String id = onNodeLoss.name();
@@ -286,7 +327,7 @@ class TaskSupervisorTest {
     @Test
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
         WorkerLease shorter =
-                new WorkerLease(store, new TaskStoreMonitor(clock), "c", Duration.ofSeconds(3), nanos::get, () -> {});
+                new WorkerLease(store, new TaskStoreMonitor(clock), node("c", NodeState.UP), Duration.ofSeconds(3), nanos::get, () -> {});
         TaskSupervisor watching = new TaskSupervisor(
                 store,
                 EngineInternals.writer(store),
@@ -297,7 +338,7 @@ class TaskSupervisorTest {
                 limited::contains);
         shorter.renew();
         renewForOneLength(shorter);
-        store.register(workerOf(OTHER), Duration.ofMinutes(1));
+        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         watching.supervise();
 
         clock.ahead = clock.ahead.plusMinutes(2);

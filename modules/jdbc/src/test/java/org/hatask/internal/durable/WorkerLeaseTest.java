@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.doAnswer;
 
 import java.time.Duration;
@@ -34,7 +35,7 @@ class WorkerLeaseTest {
     private final AtomicInteger told = new AtomicInteger();
     private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));
     private final WorkerLease lease =
-            new WorkerLease(flaky.store(), watch, "abc", LENGTH, nanos::get, told::incrementAndGet);
+            new WorkerLease(flaky.store(), watch, aNode("n1", "abc").build(), LENGTH, nanos::get, told::incrementAndGet);
 
     @BeforeEach
     void register() {
@@ -87,10 +88,10 @@ class WorkerLeaseTest {
         assertThat(lease.isHeld()).isFalse();
 
         nanos.set(LENGTH.toNanos() - 1_000_000);
-        store.expire(Instant.ofEpochMilli(Long.MAX_VALUE));
+        store.expire(store.now().plusSeconds(60));
         assertThat(store.workers()).containsExactly("abc.1");
         nanos.set(LENGTH.toNanos());
-        store.expire(Instant.ofEpochMilli(Long.MAX_VALUE));
+        store.expire(store.now().plusSeconds(60));
         assertThat(store.workers()).isEmpty();
     }
 

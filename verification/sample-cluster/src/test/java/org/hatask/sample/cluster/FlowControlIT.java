@@ -143,7 +143,7 @@ class FlowControlIT extends ProcessTest {
         master.pause();
         await("the other nodes take over the tasks of the frozen node")
                 .atMost(TIMEOUT)
-                .until(() -> count("ha_task_worker") == nodes.size() - 1
+                .until(() -> count("ha_worker WHERE recover_after IS NULL") == nodes.size() - 1
                         && count("ha_task WHERE state = 'RUNNING' AND last_node_id = '" + master.id() + "'") == 0);
         awaitProgress();
         master.resume();

@@ -32,7 +32,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /**
  * A schedule of a simulated cluster that is due every second. Each planned time must get one run, or be covered by a catch-up run. With
- * {@code onNodeLoss = RERUN} a run is repeated until the run succeeds or is parked. With {@code FAIL} no run is repeated, and runs never
+ * {@code onNodeLoss = RERUN} a run is repeated until the run succeeds or is parked. With {@code FAIL} no run is repeated. Runs never
  * overlap. The nodes have several versions. Leases, supervisors and schedulers are real. The tables and the threads of a node are simulated.
  */
 public final class SimulatedSchedule {
@@ -173,8 +173,7 @@ public final class SimulatedSchedule {
             lease = new WorkerLease(
                     workerStore,
                     new TaskStoreMonitor(process.clock()),
-                    self.incarnation(),
-                    LEASE,
+                    self, LEASE,
                     process::nanoTime,
                     this::checkLease);
             supervisor = new TaskSupervisor(
@@ -226,9 +225,6 @@ public final class SimulatedSchedule {
                 // The lease may still be renewed under the same worker id, and then no supervisor releases the run.
                 write(held, false);
                 return;
-            }
-            if (onNodeLoss == NodeLoss.RERUN) {
-                return; // A rerun does not wait for the lease of a node that is cut off.
             }
             workers.stream()
                     .filter(other -> other.process.isRunning() && other.run != null)

@@ -23,6 +23,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -39,6 +40,8 @@ final class SimulatedTaskStore {
 
     private final InstantSource clock;
     private final Map<String, Instant> leaseEnds = new TreeMap<>();
+    private final Map<String, String> incarnations = new HashMap<>();
+    private final Map<String, Instant> recoverAfter = new TreeMap<>();
     private final Map<String, TaskRecord> tasks = new LinkedHashMap<>();
     private final Map<String, Schedule> schedules = new TreeMap<>();
     private final Map<Method, Method> implementations = new HashMap<>();
@@ -69,7 +72,8 @@ final class SimulatedTaskStore {
         return clock.instant().truncatedTo(ChronoUnit.MILLIS);
     }
 
-    public void register(String worker, Duration lease) {
+    public void register(String worker, String nodeId, String incarnation, Duration lease) {
+ incarnations.put(worker, incarnation);
         leaseEnds.put(worker, now().plus(lease));
     }
 
@@ -85,8 +89,23 @@ final class SimulatedTaskStore {
         leaseEnds.values().removeIf(end -> !end.isAfter(now()) && !now().isAfter(latest));
     }
 
-    public Set<String> workers() {
-        return new TreeSet<>(leaseEnds.keySet());
+    public boolean releaseNode(String incarnation, boolean hasDied) {
+        List<String> workers = leaseEnds.keySet().stream()
+                .filter(worker -> incarnations.get(worker).equals(incarnation))
+                .toList();
+        workers.forEach(worker -> recoverAfter.put(worker, leaseEnds.remove(worker)));
+        recoverAfter.keySet().removeIf(worker -> hasDied && incarnations.get(worker).equals(incarnation));
+        return !workers.isEmpty();
+    }
+
+    public List<EndedWorker> endedWorkers() {
+        return recoverAfter.entrySet().stream()
+                .map(row -> new EndedWorker(row.getKey(), false, row.getValue().isAfter(now())))
+                .toList();
+    }
+
+    public Set<String> incarnations() {
+        return new TreeSet<>(leaseEnds.keySet().stream().map(incarnations::get).toList());
     }
 
     public Set<String> paused() {

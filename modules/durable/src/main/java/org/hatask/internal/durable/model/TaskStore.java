@@ -115,10 +115,11 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Registers a worker, which may then claim tasks.
      *
-     * @param worker a new id of the form {@code <incarnation>.<number>}, where the incarnation identifies one run of a node
+     * @param worker a new id
+     * @param incarnation identifies one run of the node
      * @param lease the time from now after which {@link #expire} removes the worker
      */
-    void register(String worker, Duration lease);
+    void register(String worker, String nodeId, String incarnation, Duration lease);
 
     /**
      * Renews the lease of a worker, so that the lease expires when the given duration has passed from now.
@@ -131,6 +132,16 @@ public interface TaskStore extends AutoCloseable {
     void release(String worker);
 
     /**
+     * Removes the registration of a lost node, and returns whether that has changed anything.
+     *
+     * @param hasDied false if the node may only be cut off. It {@linkplain EndedWorker#mayStillRun may then run} its tasks until its lease expires
+     */
+    boolean releaseNode(String incarnation, boolean hasDied);
+
+    /** Records that the node has begun to shut down. */
+    void markStopping(String incarnation);
+
+    /**
      * Removes the registrations whose lease has expired.
      *
      * @param latestPlausibleTime a guard against clock jumps, not the expiry time. If the store's clock is later than
@@ -140,6 +151,12 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the ids of the registered workers. */
     Set<String> workers();
+
+    /** Returns the incarnations of the registered workers. */
+    Set<String> incarnations();
+
+    /** Returns the workers whose registration was removed recently. */
+    List<EndedWorker> endedWorkers();
 
     /** Returns the {@linkplain TaskRecord#summary summaries} of the tasks that the worker has claimed. */
     List<TaskRecord> heldBy(String worker);

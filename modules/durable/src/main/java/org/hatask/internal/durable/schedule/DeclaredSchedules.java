@@ -83,16 +83,14 @@ final class DeclaredSchedules {
     boolean isWanted(Schedule schedule) {
         return !schedule.key().isDeclared()
                 || isDeclaredHere(schedule)
-                || schedule.declarations().hasNode(readLiveNodes());
+                || schedule.declarations().hasNode(tasks.incarnations());
     }
 
     private boolean isDeclaredHere(Schedule schedule) {
         return schedule.declarations().hasNode(Set.of(node.self().incarnation()));
     }
 
-    private Set<String> readLiveNodes() {
-        return tasks.workers().stream().map(WorkerLease::incarnationOf).collect(Collectors.toSet());
-    }
+    
 
     /** Runs one round, and returns whether a schedule may have changed. */
     boolean reconcile() {
@@ -113,7 +111,7 @@ final class DeclaredSchedules {
         rows = store.declared().stream()
                 .collect(Collectors.toMap(row -> row.key().task(), row -> row));
         // Read after the rows, so that a node that has just added itself does not count as dead.
-        liveNodes = readLiveNodes();
+        liveNodes = tasks.incarnations();
         if (!liveNodes.contains(node.self().incarnation())) {
             return false;
         }

@@ -19,16 +19,14 @@ import org.jspecify.annotations.Nullable;
  * @param recent the latest runs that have started, newest first
  * @param failedRunId the failed run that a later success resolves, or null
  * @param busyUntil until when the last run has kept the next run from starting; null before the first run
- * @param notBefore until when a lost node may still execute the last run; null if that run was not lost
  */
 public record RunHistory(
         HaSchedule.Totals totals,
         List<PastRun> recent,
         @Nullable String failedRunId,
-        @Nullable Instant busyUntil,
-        @Nullable Instant notBefore) {
+        @Nullable Instant busyUntil) {
 
-    static final RunHistory NONE = new RunHistory(new HaSchedule.Totals(0, 0, 0, null), List.of(), null, null, null);
+    static final RunHistory NONE = new RunHistory(new HaSchedule.Totals(0, 0, 0, null), List.of(), null, null);
 
     private static final int RECENT_RUNS = 20;
 
@@ -45,17 +43,16 @@ public record RunHistory(
      * Adds a finished run.
      *
      * @param missed the number of planned times that the run covers too late
-     * @param lease how long a lost node may continue a run
      */
-    RunHistory with(TaskRecord run, int missed, Duration lease) {
+    RunHistory with(TaskRecord run, int missed) {
         TaskAttempt last = TaskRuns.lastAttempt(run);
         HaSchedule.Totals counted = new HaSchedule.Totals(
-                totals.runs() + (last != null ? 1 : 0),
-                totals.failed() + (last != null && hasFailed(run) ? 1 : 0),
+                totals.runs() + (last != null || hasFailed(run) ? 1 : 0),
+                totals.failed() + (hasFailed(run) ? 1 : 0),
                 totals.missed() + missed,
                 missed > 0 ? scheduledFor(run) : totals.missedFrom());
         if (last == null) {
-            return new RunHistory(counted, recent, failedRunId, busyUntil, notBefore);
+            return new RunHistory(counted, recent, failedRunId, busyUntil);
         }
         HaSchedule.FinishedRun finished = new HaSchedule.FinishedRun(
                 scheduledFor(run),
@@ -68,17 +65,15 @@ public record RunHistory(
         List<PastRun> runs = Stream.concat(Stream.of(new PastRun(run.id(), finished)), recent.stream())
                 .limit(RECENT_RUNS)
                 .toList();
-        boolean lost = last.end() == TaskAttempt.End.LOST;
         return new RunHistory(
                 counted,
                 runs,
                 failedRunId,
-                endOfWork(run),
-                lost ? StoredTimes.normalize(endOf(run).plus(lease)) : null);
+                endOfWork(run));
     }
 
     RunHistory withFailedRun(@Nullable String runId) {
-        return new RunHistory(totals, recent, runId, busyUntil, notBefore);
+        return new RunHistory(totals, recent, runId, busyUntil);
     }
 
     /** Returns the end of the run, or the start of a period in which no node executed the run. No node could then start the next run either. */

@@ -104,7 +104,7 @@ public record Schedule(
 
     /** Returns when to submit the next run; null while the schedule is inactive, paused or in a run. */
     public @Nullable Instant dueAt() {
-        return isActive() && !paused && run == null ? Timetable.later(timetable.next(), history.notBefore()) : null;
+        return isActive() && !paused && run == null ? timetable.next() : null;
     }
 
     /** Applies the settings of the application. An operator's override stays in effect. */
@@ -159,12 +159,11 @@ public record Schedule(
     /**
      * Records the end of the current run.
      * @param failed the task of {@link RunHistory#failedRunId}, or null
-     * @param lease how long a lost node may continue a run
      */
-    Schedule afterRun(TaskRecord task, @Nullable TaskRecord failed, Duration lease) {
+    Schedule afterRun(TaskRecord task, @Nullable TaskRecord failed) {
         return edit(draft -> {
             draft.run = null;
-            draft.history = history.with(task, isForNextTime(task) ? countMissedTimes(task) : 0, lease)
+            draft.history = history.with(task, isForNextTime(task) ? countMissedTimes(task) : 0)
                     .withFailedRun(failureToReport(task, failed));
             if (isForNextTime(task)) {
                 draft.timetable = timetable.afterRun(misfire, RunHistory.startOf(task), RunHistory.endOf(task));
@@ -186,8 +185,8 @@ public record Schedule(
     private int countMissedTimes(TaskRecord task) {
         Instant start = RunHistory.startOf(task);
         int covered = misfire == Misfire.RUN_ALL ? 1 : timetable.countPassedTimes(start);
-        boolean startedInTime = task.attempt() > 0 && !MissedRuns.isLate(timetable.next(), start);
-        return startedInTime ? Math.max(0, covered - 1) : covered;
+        boolean countsAsRun = task.attempt() > 0 ? !MissedRuns.isLate(timetable.next(), start) : RunHistory.hasFailed(task);
+ return countsAsRun ? Math.max(0, covered - 1) : covered;
     }
 
     /** Turns this row into a reference to another name. */

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
@@ -136,33 +137,32 @@ final class Scheduler {
         } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
             return false;
         } else if (run != null) {
-            finish(schedule, run);
+            finish(schedule, run, List.of());
         } else {
-            skipMissingRun(schedule, runId);
+            failMissingRun(schedule, runId);
         }
         return true;
     }
 
-    private void skipMissingRun(Schedule schedule, String runId) {
-        log.warn(
-                "Run {} of schedule {} was deleted or cannot be read. The schedule continues with its next time",
-                OneLine.of(runId),
-                schedule.key());
-        finish(
-                schedule,
-                Transitions.cancel(newRun(schedule, schedule.timetable().next()), tasks.now()));
+    /** Stores a failed task in place of the run, so that the status reports the failure and an operator can retry the run. */
+    private void failMissingRun(Schedule schedule, String runId) {
+        String message = "Run " + OneLine.of(runId) + " of schedule " + schedule.key() + " was deleted or cannot be read.";
+        log.error("{} The run counts as failed, and the schedule continues with its next time", message);
+        Instant now = tasks.now();
+        Instant time = schedule.hasRun(Schedule.RunKind.PLANNED) ? schedule.timetable().next() : now;
+        TaskRecord failed = Transitions.failWithoutAttempt(newRun(schedule, time), now, new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null));
+        finish(schedule, failed, List.of(failed));
     }
 
     /** Advances the schedule, and resolves the failure that the schedule no longer reports. */
-    private void finish(Schedule schedule, TaskRecord run) {
+    private void finish(Schedule schedule, TaskRecord run, List<TaskRecord> newTasks) {
         TaskRecord earlier = unresolvedFailure(schedule).orElse(null);
-        Schedule after = schedule.afterRun(run, earlier, node.lease());
+        Schedule after = schedule.afterRun(run, earlier);
         List<TaskChange> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
-                .filter(task -> task.failedAt() != null
-                        && !task.id().equals(after.history().failedRunId()))
+                .filter(task -> task.failedAt() != null && !newTasks.contains(task) && !task.id().equals(after.history().failedRunId()))
                 .map(task -> new TaskChange(task, resolve(task)))
                 .toList();
-        store.update(List.of(after), List.of(), resolved);
+        store.update(List.of(after), newTasks, resolved);
     }
 
     Optional<TaskRecord> unresolvedFailure(Schedule schedule) {
@@ -217,9 +217,7 @@ final class Scheduler {
         }
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
-        boolean mayOverlap =
-                Timetable.later(now, schedule.history().notBefore()).isAfter(now);
-        if (mayOverlap || !(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {
+        if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {
             return record -> Transitions.release(record, now.plus(POLL_INTERVAL));
         }
         boolean skips = schedule.hasRun(Schedule.RunKind.REMOVED)

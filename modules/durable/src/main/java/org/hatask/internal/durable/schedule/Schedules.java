@@ -339,7 +339,7 @@ public final class Schedules {
         TaskRecord failed = history.failedRunId() == null ? null : runs.get(history.failedRunId());
         if (run != null && !run.state().isOpen()) {
             // The scheduler is about to store this change.
-            return view(schedule.afterRun(run, failed, node.lease()), runs, pausedTasks);
+            return view(schedule.afterRun(run, failed), runs, pausedTasks);
         }
         Instant dueAt = run != null ? run.dueAt() : schedule.dueAt();
         HaSchedule view = new HaSchedule(

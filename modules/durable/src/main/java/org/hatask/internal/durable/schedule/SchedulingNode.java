@@ -15,7 +15,6 @@ import org.hatask.internal.execute.TaskRegistry;
  * Holds the parts of this node that stored schedules use.
  *
  * @param declaredTasks the tasks with {@code @Scheduled}; empty if Spring's scheduling is not enabled
- * @param lease how long a node that is considered lost may still continue its run
  * @param taskIds supplies the ids of new tasks
  * @param onChanged receives each run that was submitted or changed
  * @param events publishes application events
@@ -25,7 +24,6 @@ public record SchedulingNode(
         TaskRegistry registry,
         ArgumentCodec codec,
         List<TaskDefinition> declaredTasks,
-        Duration lease,
         Supplier<String> taskIds,
         Consumer<TaskRecord> onChanged,
         Consumer<Object> events) {

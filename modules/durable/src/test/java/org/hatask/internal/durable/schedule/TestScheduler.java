@@ -19,19 +19,20 @@ public final class TestScheduler {
     final Scheduler scheduler;
     final DeclaredSchedules declared;
     final String worker;
+ private final String incarnation;
     private final TaskStore store;
     private int lastId;
 
     public TestScheduler(TaskStore store, ClusterState cluster, Consumer<Object> events, TaskDefinition... tasks) {
         this.store = store;
-        worker = cluster.view().self().incarnation() + ".1";
+        incarnation = cluster.view().self().incarnation();
+ worker = incarnation + ".1";
         registry = new TaskRegistry(List.of(tasks));
         SchedulingNode node = new SchedulingNode(
                 cluster,
                 registry,
                 Tasks.CODEC,
                 List.of(tasks),
-                LEASE,
                 () -> worker + "-" + ++lastId,
                 run -> {},
                 events);
@@ -42,7 +43,7 @@ public final class TestScheduler {
 
     /** Registers the worker and declares the schedules. */
     TestScheduler start() {
-        store.register(worker, LEASE);
+        store.register(worker, "n1", incarnation, LEASE);
         declared.reconcile();
         return this;
     }

@@ -89,7 +89,7 @@ final class JdbcClaim {
                     (priority, GREATEST((SELECT CAST(:overdueBefore AS timestamptz)), due_at), {now})) r (rank, first_at, last_at)
                 WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused)
                   AND due_at IS NOT NULL AND first_at <= last_at
-                  AND EXISTS (SELECT 1 FROM {workers} WHERE cluster = {cluster} AND worker = :worker)),
+                  AND {workerIsActive}),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
             SET version = LEAST(version, {maxVersion}) + 1, state = 'RUNNING', worker = :worker, last_node_id = :node,
@@ -155,7 +155,7 @@ final class JdbcClaim {
             SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', claim_no, '/', signature) IN (:candidates)
               AND {filter {waiting} AND due_at <= {now} AND NOT {outdated}}
-              AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
+              AND {workerIsActive}
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 

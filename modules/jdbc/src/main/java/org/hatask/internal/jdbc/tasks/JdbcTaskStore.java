@@ -28,6 +28,7 @@ import org.hatask.internal.durable.model.BatchRecord;
 import org.hatask.internal.durable.model.ChildCounts;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
@@ -76,14 +77,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     /** A batch of {@link #abandoned} or {@link #outdated} tasks is full when its payloads reach this many bytes. */
     private static final long BATCH_BYTES = 4 << 20;
 
-    private static final String REGISTER =
-            "INSERT INTO {workers} (cluster, worker, lease_end) VALUES ({cluster}, :worker, {nowMillis} + :lease)";
-    private static final String RENEW =
-            "UPDATE {workers} SET lease_end = {nowMillis} + :lease WHERE cluster = {cluster} AND worker = :worker";
-    private static final String RELEASE = "DELETE FROM {workers} WHERE cluster = {cluster} AND worker = :worker";
-    private static final String EXPIRE =
-            "DELETE FROM {workers} WHERE cluster = {cluster} AND lease_end <= {nowMillis} AND {nowMillis} <= :latest";
-    private static final String WORKERS = "SELECT worker FROM {workers} WHERE cluster = {cluster}";
+
 
     private static final String HELD_BY = """
             SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index state}
@@ -99,7 +93,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             {first :atMost SELECT id, %s FROM {tasks} {index state}
              WHERE cluster = {cluster} AND {running}
                AND {filter {decryptable}
-                           AND worker NOT IN (SELECT w.worker FROM {workers} w WHERE w.cluster = {cluster})}
+                           AND worker NOT IN (SELECT w.id FROM {workers} w WHERE w.cluster = {cluster} AND w.recover_after IS NULL)}
              ORDER BY {h2 cluster, state,} task}
             """.formatted(PAYLOAD_BYTES);
 
@@ -112,7 +106,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final PayloadLimit limit;
 
     private final Semaphore keyedInsertPermits = new Semaphore(REQUEST_CONNECTIONS - 1);
-    private final TaskStoreConnections leaseConnections;
+    private final WorkerTable workers;
     private final JdbcTaskStore reserved;
     private final TaskStoreConnections connections;
     private final ApplicationTransaction transaction;
@@ -162,7 +156,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         limit = new PayloadLimit(settings.maxPayload());
         connections = forWorker ? pools.worker() : pools.requests();
 
-        leaseConnections = pools.leases();
+        workers = new WorkerTable(connections, pools.leases());
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections, settings);
         // The clock uses the connections of the worker. A transaction that submits reads the clock,
@@ -381,37 +375,48 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     // Workers
 
     @Override
-    public void register(String worker, Duration lease) {
-        if (!renew(worker, lease)) {
-            writeLease(REGISTER, worker, lease);
-        }
+    public void register(String worker, String nodeId, String incarnation, Duration lease) {
+        workers.register(worker, nodeId, incarnation, lease);
     }
 
     @Override
     public boolean renew(String worker, Duration lease) {
-        return writeLease(RENEW, worker, lease) > 0;
-    }
-
-    private int writeLease(String sql, String worker, Duration lease) {
-        // A connection that hangs must leave time for another attempt before the lease expires.
-        return leaseConnections.runAutoCommit(
-                lease.dividedBy(5),
-                session -> session.update(sql, Map.of("worker", worker, "lease", lease.toMillis())));
+        return workers.renew(worker, lease);
     }
 
     @Override
     public void release(String worker) {
-        connections.runAutoCommit(session -> session.update(RELEASE, Map.of("worker", worker)));
+        workers.release(worker);
+    }
+
+    @Override
+    public boolean releaseNode(String incarnation, boolean hasDied) {
+        return workers.releaseNode(incarnation, hasDied);
+    }
+
+    @Override
+    public void markStopping(String incarnation) {
+        workers.markStopping(incarnation);
     }
 
     @Override
     public void expire(Instant latest) {
-        connections.runReadCommitted(session -> session.update(EXPIRE, Map.of("latest", latest.toEpochMilli())));
+        workers.expire(latest);
     }
 
     @Override
     public Set<String> workers() {
-        return Set.copyOf(names(WORKERS));
+        return workers.active("id");
+    }
+
+    @Override
+    public Set<String> incarnations() {
+        return workers.active("incarnation");
+    }
+
+    @Override
+    public List<EndedWorker> endedWorkers() {
+        return workers.ended();
     }
 
     @Override
@@ -482,6 +487,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean runMaintenance() {
+ workers.prune(now());
         boolean hasMore = laneMaintenance.run();
         return journal.deleteUnused() || hasMore;
     }
@@ -645,6 +651,6 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public void close() {
         connections.close();
         reserved.connections.close();
-        leaseConnections.close();
+        workers.leaseConnections().close();
     }
 }

@@ -59,7 +59,7 @@ final class LaneTasks {
 
     private static final String LOCK = """
             SELECT %s {primaryKey}
-            WHERE id IN (:ids) AND EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.worker = :worker)
+            WHERE id IN (:ids) AND {workerIsActive}
             FOR UPDATE SKIP LOCKED
             """.formatted(COLUMNS.replace("#", ""));
 

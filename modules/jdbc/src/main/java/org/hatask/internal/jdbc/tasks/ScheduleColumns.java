@@ -61,8 +61,7 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
             number("missed_times", row -> row.history().totals().missed()),
             time("missed_from", row -> row.history().totals().missedFrom()),
             text("failed_run_id", row -> row.history().failedRunId()),
-            time("busy_until", row -> row.history().busyUntil()),
-            time("not_before", row -> row.history().notBefore()));
+            time("busy_until", row -> row.history().busyUntil()));
 
     /** The columns that each write sets from the parameters of the same names. */
     static final List<String> WRITTEN = Stream.concat(
@@ -174,8 +173,7 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                                 readTime(row, "missed_from")),
                         readList(encryption.open(location, "recent_runs", row), RunHistory.PastRun[].class),
                         row.getString("failed_run_id"),
-                        readTime(row, "busy_until"),
-                        readTime(row, "not_before")));
+                        readTime(row, "busy_until")));
         Objects.requireNonNull(encryption.open(location + plainValues(schedule), "seal", row));
         if (schedule.version() > TaskRows.MAX_VERSION || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
             throw new IllegalArgumentException(

@@ -123,7 +123,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             "{first 1 SELECT cluster FROM {tasks} {index state} WHERE cluster >= :from AND {byState} ORDER BY cluster}";
 
     private static final String RUNNING_CLUSTERS =
-            "SELECT DISTINCT cluster FROM {workers} WHERE lease_end > {nowMillis}";
+            "SELECT DISTINCT cluster FROM {workers} WHERE recover_after IS NULL AND lease_until > {now}";
 
     /**
      * Returns the parameters that select the names after this name. {@code from} is the smallest possible later name.

@@ -30,6 +30,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -418,13 +419,24 @@ class DeclaredSchedulesTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void versionsComeAndGoInRandomOrder(boolean sameTimes) {
+        checkHistories(sameTimes, 10);
+    }
+
+    @Proof
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void versionsComeAndGoInManyRandomOrders(boolean sameTimes) {
+        checkHistories(sameTimes, 60);
+    }
+
+    private void checkHistories(boolean sameTimes, int seeds) {
         List<String> versions = sameTimes
                 ? List.of("two", "renamed", "withoutFormerName", "renamedAgain")
                 : List.of("two", "three", "renamed", "five");
         Logger log = (Logger) LoggerFactory.getLogger(DeclaredSchedules.class);
         log.setLevel(Level.WARN);
         try {
-            for (int seed = 0; seed < 10; seed++) {
+            for (int seed = 0; seed < seeds; seed++) {
                 history(seed, versions);
                 assertThat(runs).as("seed %d", seed).isSorted().doesNotHaveDuplicates();
                 if (sameTimes) {

@@ -56,8 +56,7 @@ final class ScheduleDatabase implements AutoCloseable {
     }
 
     void clear() {
-        Stream.of("ha_schedule", "ha_task", "ha_task_history").forEach(table -> jdbc.execute("DELETE FROM " + table));
-        store.workers().forEach(store::release);
+        Stream.of("ha_schedule", "ha_task", "ha_task_history", "ha_worker").forEach(table -> jdbc.execute("DELETE FROM " + table));
         store.paused().forEach(store::resume);
     }
 

@@ -40,11 +40,13 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -383,9 +385,33 @@ class SchedulesTest {
         database.now = at("01T12:05");
         begin("nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
-        change(found -> Transitions.markLost(found, database.now, "frozen", 3));
+        
+        node.pause("nightly", "anna", false);
+        database.now = database.now.plus(LEASE);
 
-        assertThat(node.pause("nightly", "anna", false).orElseThrow().dueAt()).isEqualTo(database.now.plus(LEASE));
+        // The run of a lost node stays RUNNING for as long as that node may execute it.
+        assertThat(current("nightly").id()).isEqualTo(claimed.id());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DELETE FROM ha_task", "UPDATE ha_task SET attempts = 'x'"})
+    void aRunThatIsDeletedOrCorruptHasFailedUntilTheNextRunSucceeds(String damage) {
+        Schedules node = node(Tasks.of(Jobs.class, "nightly"));
+        database.now = at("02T02:00");
+        scheduler().poll();
+
+        database.jdbc.execute(damage);
+        scheduler().poll();
+
+        HaSchedule schedule = node.find("nightly", "").orElseThrow();
+        assertThat(schedule.totals()).isEqualTo(new HaSchedule.Totals(1, 1, 0, null));
+        assertThat(schedule.dueAt()).isEqualTo(at("03T02:00"));
+        assertThat(store.failedRuns(10)).hasSize(1);
+
+        database.now = at("03T02:00");
+        run("nightly", Duration.ofMinutes(1));
+        scheduler().poll();
+        assertThat(store.failedRuns(10)).isEmpty();
     }
 
     @Test
@@ -660,12 +686,23 @@ class SchedulesTest {
     @ParameterizedTest
     @EnumSource(Which.class)
     void eachPlannedTimeIsCoveredOnceInRandomHistories(Which which) {
+        checkHistories(which, 25);
+    }
+
+    @Proof
+    @ParameterizedTest
+    @EnumSource(Which.class)
+    void eachPlannedTimeIsCoveredOnceInManyRandomHistories(Which which) {
+        checkHistories(which, 500);
+    }
+
+    private void checkHistories(Which which, int seeds) {
         TaskDefinition task = Tasks.of(Often.class, which.name().toLowerCase(Locale.ROOT));
         Map<String, Integer> seen = new TreeMap<>();
         Logger log = (Logger) LoggerFactory.getLogger(MissedRuns.class);
         log.setLevel(Level.ERROR); // Many of these runs are late.
         try {
-            for (int seed = 0; seed < 25; seed++) {
+            for (int seed = 0; seed < seeds; seed++) {
                 history(task, new Random(seed), seed, seen);
             }
         } finally {

@@ -115,8 +115,8 @@ abstract class BoundedWorkConformanceTest {
                                         List.of(TaskAttempt.started(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
                                 + "'"));
         measure("preparation", 2000, store -> {
-            store.register("w.1", Duration.ofHours(1));
-            store.register("w.2", Duration.ofHours(1));
+            store.register("w.1", "n1", "i1", Duration.ofHours(1));
+            store.register("w.2", "n1", "i1", Duration.ofHours(1));
             store.pause("bill");
             IntStream.range(0, 500).forEach(i -> store.schedules()
                     .insert(ScheduleTableConformanceTest.schedule("s" + i, store.now())));
@@ -185,7 +185,7 @@ abstract class BoundedWorkConformanceTest {
             analyze();
         }
         measure("preparation", 1000, store -> {
-            store.register("w.1", Duration.ofHours(1));
+            store.register("w.1", "n1", "i1", Duration.ofHours(1));
             store.submit(List.of(ordered(store, "halted"), ordered(store, "halted")));
             TestWrites.write(store, Transitions.park(claimOrdered(store).get(0), store.now(), "unreadable"));
             assertThat(claimOrdered(store)).isEmpty();

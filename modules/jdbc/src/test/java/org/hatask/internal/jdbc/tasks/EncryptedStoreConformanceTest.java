@@ -82,7 +82,6 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                         "_key",
                         "_checkpoint",
                         "_progress",
-                        "_worker",
                         "_lane",
                         "_signal",
                         "_rate",
@@ -91,6 +90,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                         "_activity")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
         jdbc.execute("DELETE FROM ha_control");
+        jdbc.execute("DELETE FROM ha_worker");
         store = openFirst(Mode.ON, KEY);
         return store;
     }
@@ -140,7 +140,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     private static List<TaskRecord> claim(TaskStore from) {
         String worker = UUID.randomUUID() + ".1";
-        from.register(worker, LEASE);
+        from.register(worker, "n1", "i1", LEASE);
         return from.claim(request(worker, ALL, 10));
     }
 
@@ -410,7 +410,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task", String.class))
                 .hasSize(1)
                 .doesNotContain(KeyHash.of(SECRET));
-        rotated.register("w.1", LEASE);
+        rotated.register("w.1", "n1", "i1", LEASE);
         ClaimRequest inOrder = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of("mail", new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN, true)),

@@ -80,7 +80,7 @@ public abstract class FlowControlConformanceTest {
     @BeforeEach
     void open() {
         store = newStore();
-        store.register("w.1", LEASE.multipliedBy(10));
+        store.register("w.1", "n1", "i1", LEASE.multipliedBy(10));
     }
 
     @AfterEach

@@ -175,7 +175,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         RecordingDataSource recording = new RecordingDataSource(dataSource());
         try (HikariDataSource recorded = newPool(recording)) {
             JdbcTaskStore store = open(recorded, settings());
-            store.register("w.1", Duration.ofHours(1));
+            store.register("w.1", "n1", "i1", Duration.ofHours(1));
             IntStream.of(1, 8, 32).forEach(size -> processBatch(store, size));
             Set<String> first = Set.copyOf(recording.statements);
             assertThat(first).hasSizeBetween(15, 50);
@@ -243,7 +243,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             ids.add(column.equals("id") ? forged : task.id());
         }
         jdbc.update("INSERT INTO ha_control (cluster, name, paused) VALUES ('shop', ?, TRUE)", forged);
-        newest.register(forged, LEASE);
+        newest.register(forged, "n1", "i1", LEASE);
 
         open(pool, settings()).afterPropertiesSet();
         List<Object> read =
@@ -265,7 +265,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     @Test
     void aClusterNeitherSeesNorChangesTheTasksOfAnother() {
-        newest.register("w.1", Duration.ZERO);
+        newest.register("w.1", "n1", "i1", Duration.ZERO);
         TaskRecord keyed = submit(task("mail").key("k").build(newest));
         TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
         TaskRecord ended =
@@ -277,7 +277,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         // The name differs only in case, which MySQL ignores by default.
         JdbcTaskStore other = storeOf("Shop");
-        other.register("w.2", LEASE);
+        other.register("w.2", "n1", "i1", LEASE);
         assertThat(other.find(List.of(keyed.id(), ended.id()))).isEmpty();
         assertThat(other.find("mail", "k")).isEmpty();
         assertThat(other.list(new TaskQuery("mail", Set.of(), null, 10))).isEmpty();
@@ -613,7 +613,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             strict.setMaximumPoolSize(2);
             JdbcTaskStore store = open(strict, settings());
             store.afterPropertiesSet();
-            store.register("w.1", LEASE);
+            store.register("w.1", "n1", "i1", LEASE);
             store.submit(List.of(task("mail").build(store)));
             store.submit(List.of(
                     task("mail").key("k").build(store), task("mail").key("l").build(store)));
@@ -889,7 +889,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         inParallel(nodes, number -> {
             JdbcTaskStore store = open(pool, settings());
             Lease me = new Lease("w." + number, "n" + number);
-            store.register(me.worker(), LEASE);
+            store.register(me.worker(), "n1", "i1", LEASE);
             int submitted = 0;
             while (completed.get() < nodes * perNode) {
                 if (submitted < perNode) {
@@ -1053,10 +1053,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         List<String> changes = new ArrayList<>();
         for (long value : new long[] {Long.MAX_VALUE, Long.MAX_VALUE - 1, 1L << 40, -Long.MAX_VALUE, Long.MIN_VALUE}) {
             changes.add("claim_no = " + value);
-            jdbc.update(
-                    "INSERT INTO ha_task_worker (cluster, worker, lease_end) VALUES ('shop', ?, ?)",
-                    "w" + value,
-                    value);
+        }
+        for (String time : List.of("1000-01-01 00:00:00", "9999-12-31 00:00:00")) {
+            jdbc.update("INSERT INTO ha_worker (cluster, id, node_id, incarnation, lease_until) VALUES ('shop', '%1$s', 'n', 'i', '%1$s')".formatted(time));
         }
         for (String column : List.of("submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
             impossibleTimes().forEach(time -> changes.add(column + " = " + time));
@@ -1177,7 +1176,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             try (Connection taken = small.getConnection()) {
                 JdbcTaskStore store = open(small, settings());
                 store.afterPropertiesSet();
-                store.register("w.1", LEASE);
+                store.register("w.1", "n1", "i1", LEASE);
                 store.submit(List.of(task("mail").build(store)));
                 TaskRecord claimed =
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
@@ -1210,7 +1209,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         store.afterPropertiesSet();
 
         reachable.set(true);
-        eventually(() -> assertThatNoException().isThrownBy(() -> store.register("w.1", LEASE)));
+        eventually(() -> assertThatNoException().isThrownBy(() -> store.register("w.1", "n1", "i1", LEASE)));
         store.submit(List.of(task("mail").build(store)));
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);

@@ -93,7 +93,7 @@ final class JdbcTaskStoreLoad {
     }
 
     private int work(String worker, int batch) {
-        store.register(worker, Duration.ofHours(1));
+        store.register(worker, "n1", "i1", Duration.ofHours(1));
         ClaimRequest request = new ClaimRequest(
                 new Lease(worker, "n1"),
                 Map.of("mail", BuiltInStoreConformanceTest.WANTED),

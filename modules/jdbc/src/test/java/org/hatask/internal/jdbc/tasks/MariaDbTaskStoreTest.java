@@ -97,7 +97,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         try (HikariDataSource other = newPool(new DriverManagerDataSource(url, server.user(), ""))) {
             JdbcTaskStore store = open(other, settings());
             store.afterPropertiesSet();
-            store.register("w.1", LEASE);
+            store.register("w.1", "n1", "i1", LEASE);
             store.submit(
                     List.of(task("mail").key("k").build(store), task("mail").build(store)));
 

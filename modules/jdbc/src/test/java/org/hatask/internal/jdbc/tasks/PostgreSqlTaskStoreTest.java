@@ -195,7 +195,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         ReadOnlySessions sessions = new ReadOnlySessions(dataSource());
         try (HikariDataSource failingOver = newPool(sessions)) {
             JdbcTaskStore store = open(failingOver, settings());
-            store.register("w.1", LEASE);
+            store.register("w.1", "n1", "i1", LEASE);
             store.submit(List.of(task("mail").build(store)));
             assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
 

@@ -107,8 +107,7 @@ public abstract class ScheduleTableConformanceTest {
                         new HaSchedule.Totals(3, 2, 1, NOW),
                         List.of(new RunHistory.PastRun("r2", run)),
                         "r1",
-                        NOW.plusSeconds(2),
-                        NOW.plusSeconds(3)));
+                        NOW.plusSeconds(2)));
     }
 
     @ParameterizedTest

@@ -42,6 +42,7 @@ import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.LimitOverride;
@@ -459,6 +460,24 @@ public abstract class TaskStoreConformanceTest {
         store.release("w.1");
         assertThat(store.renew("w.1", LEASE)).isFalse();
         assertThat(store.workers()).isEmpty();
+    }
+
+    @Test
+    void aNodeThatIsCutOffClaimsNothingButMayRunItsTasksUntilItHasDied() {
+        store.register("w.1", "n1", "first", LEASE);
+        store.register("w.2", "n1", "second", LEASE);
+        submit(task("mail").build(store));
+
+        assertThat(store.releaseNode("first", false)).isTrue();
+        assertThat(store.endedWorkers()).containsExactly(new EndedWorker("w.1", false, true));
+        assertThat(store.incarnations()).containsExactly("second");
+        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+
+        store.markStopping("first");
+        assertThat(store.releaseNode("first", true)).isTrue();
+        assertThat(store.releaseNode("first", false)).isFalse();
+        assertThat(store.endedWorkers()).containsExactly(new EndedWorker("w.1", true, false));
     }
 
     @Test
@@ -1156,11 +1175,11 @@ public abstract class TaskStoreConformanceTest {
     private void registerBriefly(String worker, Duration lease) {
         Awaitility.await()
                 .ignoreException(StoreUnavailableException.class)
-                .untilAsserted(() -> store.register(worker, lease));
+                .untilAsserted(() -> store.register(worker, "n1", "i1", lease));
     }
 
     void register(String worker) {
-        store.register(worker, LEASE);
+        store.register(worker, "n1", "i1", LEASE);
     }
 
     /** Describes a task that another node may also execute. */
@@ -1294,7 +1313,7 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void theTimeToLiveDoesNotKeepAnInterruptedTaskFromBeingClaimed() {
-        store.register("w.1", Duration.ofMinutes(1));
+        store.register("w.1", "n1", "i1", Duration.ofMinutes(1));
         Instant past = store.now().minusSeconds(60);
         for (String id : List.of("interrupted", "failed")) {
             TaskRecord task = submit(TaskRecord.submitted(

@@ -1,0 +1,9 @@
+package org.hatask.internal.durable.model;
+
+/**
+ * Describes a worker that is no longer registered, for the recovery of its tasks.
+ *
+ * @param wasStopping whether the node had begun to shut down, so that no task has caused its loss
+ * @param mayStillRun whether the node may only be cut off, and has not had to stop its tasks yet
+ */
+public record EndedWorker(String id, boolean wasStopping, boolean mayStillRun) {}
