@@ -18,8 +18,9 @@ public enum NodeLoss {
      * {@link HaTask#retry()}.
      *
      * <p>The next attempt starts without a pause. A durable task also starts again if it fails because one of its direct calls was
-     * interrupted or lost its node. After two node deaths, a durable task is {@linkplain TaskState#PARKED parked} and a scheduled run
-     * fails. A node that was shutting down does not count, and a frozen or disconnected node no longer counts once it returns.
+     * interrupted or lost its node. After three node deaths, a durable task is {@linkplain TaskState#PARKED parked} and a scheduled run
+     * fails (after two without a task store).
+     * A node that was shutting down does not count, and a frozen or disconnected node no longer counts once it returns.
      */
     RERUN,
 

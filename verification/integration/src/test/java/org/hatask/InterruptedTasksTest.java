@@ -233,13 +233,16 @@ class InterruptedTasksTest {
     void theStoreShowsTheShutdownWhileTheTaskStillRuns() {
         String id = submit("jobs.deaf", "draining");
         String node = nodeOfStart(1, "draining");
-        JdbcTemplate jdbc = new JdbcTemplate(nodes.node(node.equals("n1") ? "n2" : "n1").bean(DataSource.class));
+        JdbcTemplate jdbc =
+                new JdbcTemplate(nodes.node(node.equals("n1") ? "n2" : "n1").bean(DataSource.class));
         String taskRow = "SELECT * FROM ha_task WHERE id = ?";
         Map<String, Object> before = jdbc.queryForMap(taskRow, id);
 
         CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> nodes.restart(node));
 
-        await().pollInterval(Duration.ofMillis(10)).until(() -> jdbc.queryForList("SELECT node_id FROM ha_worker WHERE stopping AND recover_after IS NULL", String.class).contains(node));
+        await().pollInterval(Duration.ofMillis(10)).until(() -> jdbc.queryForList(
+                        "SELECT node_id FROM ha_worker WHERE stopping AND recover_after IS NULL", String.class)
+                .contains(node));
         assertThat(jdbc.queryForMap(taskRow, id)).isEqualTo(before);
         gate("draining").countDown();
         restarted.join();
@@ -307,7 +310,7 @@ class InterruptedTasksTest {
     void aDurableTaskWhoseDirectCallLosesItsNodeStartsAgainUpToThePoisonLimit() {
         String id = submit("jobs.wrapping", "callee");
 
-        for (int start = 1; start <= 2; start++) {
+        for (int start = 1; start <= 3; start++) {
             String node = nodeOfStart(start, "callee");
             nodes.kill(node);
             nodes.restart(node);
@@ -315,7 +318,7 @@ class InterruptedTasksTest {
 
         assertThat(awaitState(id, TaskState.PARKED).attempts())
                 .extracting(TaskAttempt::end)
-                .containsExactly(TaskAttempt.End.LOST, TaskAttempt.End.LOST);
+                .containsExactly(TaskAttempt.End.LOST, TaskAttempt.End.LOST, TaskAttempt.End.LOST);
     }
 
     @Test
@@ -366,10 +369,10 @@ class InterruptedTasksTest {
 
     @Test
     @Proof
-    void aTaskThatIsOnTwoNodesWhenTheyDieIsParked() {
+    void aTaskThatIsOnThreeNodesWhenTheyDieIsParked() {
         String id = submit("jobs.plain", "poison");
 
-        for (int start = 1; start <= 2; start++) {
+        for (int start = 1; start <= 3; start++) {
             String node = nodeOfStart(start, "poison");
             nodes.kill(node);
             nodes.restart(node);

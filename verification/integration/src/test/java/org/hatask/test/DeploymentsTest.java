@@ -152,17 +152,23 @@ class DeploymentsTest {
             awaitStart(id, start);
             String master = cluster.master().id();
             JdbcTemplate jdbc = new JdbcTemplate(cluster.workers().get(0).bean(DataSource.class));
- 
+
             cluster.beginStop(master);
             // A kill in the first milliseconds of a stop looks like a crash, so wait until the stop is recorded.
-            await().until(() ->
-                    jdbc.queryForObject("SELECT COUNT(*) FROM ha_worker WHERE stopping AND recover_after IS NULL", Integer.class) == 1);
+            await().until(() -> jdbc.queryForObject(
+                            "SELECT COUNT(*) FROM ha_worker WHERE stopping AND recover_after IS NULL", Integer.class)
+                    == 1);
             cluster.kill(master);
             cluster.restart(master);
         }
 
         await().until(() -> tasks().find(id).orElseThrow().state() == TaskState.SUCCEEDED);
-        assertThat(cluster.master().bean(TaskStore.class).find(List.of(id)).get(0).nodeDeaths()).isZero();
+        assertThat(cluster.master()
+                        .bean(TaskStore.class)
+                        .find(List.of(id))
+                        .get(0)
+                        .nodeDeaths())
+                .isZero();
     }
 
     @Test

@@ -328,7 +328,9 @@ final class AttemptRunner {
 
     /** Releases a FINISHING task that was never started, so that any node can claim the task. */
     void release(ClaimedTask claimed) {
-        writeFinalChange(claimed, this::releaseNow, null);
+        // A suspect may be released once for each other suspect, and must not wait behind the backlog each time.
+        writeFinalChange(
+                claimed, task -> Transitions.release(task, task.nodeDeaths() > 0 ? task.dueAt() : store.now()), null);
     }
 
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
@@ -440,7 +442,8 @@ final class AttemptRunner {
         boolean allEnded = true;
         UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
-            if (claimed.state() == ClaimedTask.ClaimState.RUNNING && (claimed.holdsLimit() || claimed.record().isExclusive())) {
+            if (claimed.state() == ClaimedTask.ClaimState.RUNNING
+                    && (claimed.holdsLimit() || claimed.record().isExclusive())) {
                 allEnded = false;
                 log.warn(
                         "Task {} ignores its interrupt during this node's shutdown. The task keeps its place in its limit or schedule"
@@ -453,8 +456,9 @@ final class AttemptRunner {
                         claimed);
                 TaskRecord before = claimed.record();
                 UnaryOperator<TaskRecord> step = isExcusedByShutdown(claimed)
- ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt())) : lost;
- writeInBackground(claimed, step).thenAccept(result -> {
+                        ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt()))
+                        : lost;
+                writeInBackground(claimed, step).thenAccept(result -> {
                     if (result == WriteResult.WRITTEN) {
                         FailureLog.logIfFailed(before, claimed.record(), null);
                     }

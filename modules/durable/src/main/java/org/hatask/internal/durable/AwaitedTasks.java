@@ -22,8 +22,9 @@ final class AwaitedTasks {
 
     private static final int MAX_LOOKUPS = 500;
 
-    /** The id of the awaited task for each unfinished future. */
-    private final Map<CompletableFuture<?>, String> waits = new ConcurrentHashMap<>();
+    private record Wait(String parentId, String childId) {}
+
+    private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
 
     private final TaskStore store;
     private final TaskManager.DurableDependencies dependencies;
@@ -36,10 +37,15 @@ final class AwaitedTasks {
     /** Registers the future of a durable task's result if the current thread runs a task, and returns the future. */
     <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
         TaskContext.find().ifPresent(parent -> {
-            waits.put(result, childId);
+            waits.put(result, new Wait(parent.taskId(), childId));
             result.whenComplete((value, error) -> waits.remove(result));
         });
         return result;
+    }
+
+    /** Returns whether the task has an unfinished future of another task's result. */
+    boolean isWaiting(String taskId) {
+        return waits.values().stream().anyMatch(wait -> wait.parentId().equals(taskId));
     }
 
     /**
@@ -53,7 +59,10 @@ final class AwaitedTasks {
         boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
         Set<String> names = Set.of();
         if (draining && !waits.isEmpty()) {
-            List<String> ids = waits.values().stream().limit(MAX_LOOKUPS).toList();
+            List<String> ids = waits.values().stream()
+                    .map(Wait::childId)
+                    .limit(MAX_LOOKUPS)
+                    .toList();
             TaskRegistry registry = dependencies.registry().get();
             names = store.summaries(ids).stream()
                     .filter(child -> !child.state().isFinal())

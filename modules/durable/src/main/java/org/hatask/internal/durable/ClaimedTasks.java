@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has
  * two entries.
+ *
+ * <p>A <em>suspect</em> is a task during which a node has died. A suspect that one more death would park never runs beside another
+ * suspect. Otherwise a task that crashes nodes would get all tasks parked that restart together with it.
  */
 final class ClaimedTasks {
 
@@ -46,6 +50,7 @@ final class ClaimedTasks {
     private final Predicate<String> mayUseExtraSlot;
     private final Function<String, @Nullable NodeConcurrency> limits;
     private final TaskExecutor executor;
+    private final Predicate<String> awaitsResult;
     private final FairShares slots;
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
 
@@ -60,12 +65,17 @@ final class ClaimedTasks {
     private CompletableFuture<Void> whenEmpty = CompletableFuture.completedFuture(null);
     private boolean closed;
 
-    /** @param concurrency how many slots one task name gets while no other name has any */
+    /**
+     * @param concurrency how many slots one task name gets while no other name has any
+     * @param awaitsResult whether the task with this id waits for the result of another durable task
+     */
     ClaimedTasks(
             int concurrency,
             Predicate<String> mayUseExtraSlot,
             Function<String, @Nullable NodeConcurrency> limits,
-            TaskExecutor executor) {
+            TaskExecutor executor,
+            Predicate<String> awaitsResult) {
+        this.awaitsResult = awaitsResult;
         this.limits = limits;
         this.mayUseExtraSlot = mayUseExtraSlot;
         this.concurrency = concurrency;
@@ -73,16 +83,43 @@ final class ClaimedTasks {
         this.slots = new FairShares(concurrency);
     }
 
-    /** Tracks a new claim. Returns false after {@link #close}; the task is then FINISHING, and the caller must release the task. */
-    synchronized boolean add(ClaimedTask claimed) {
-        if (tasks.isEmpty()) {
-            whenEmpty = new CompletableFuture<>();
+    /** Tracks the tasks of one claim. Returns those that must not start; they are FINISHING, and the caller must release them. */
+    synchronized List<ClaimedTask> add(List<ClaimedTask> claim) {
+        List<ClaimedTask> refused = new ArrayList<>();
+        for (ClaimedTask claimed : claim) {
+            if (tasks.isEmpty()) {
+                whenEmpty = new CompletableFuture<>();
+            }
+            if (closed || !mayRunBesideOthers(claimed)) {
+                finish(claimed);
+                refused.add(claimed);
+            }
+            tasks.add(claimed);
         }
-        tasks.add(claimed);
-        if (closed) {
-            finish(claimed);
-        }
-        return !closed;
+        return refused;
+    }
+
+    /** Returns the highest number of node deaths that a further task may have. */
+    synchronized int maxNodeDeaths() {
+        return maxNodeDeathsWithout(null);
+    }
+
+    private boolean mayRunBesideOthers(ClaimedTask claimed) {
+        int deaths = claimed.record().nodeDeaths();
+        return deaths == 0 || deaths <= maxNodeDeathsWithout(claimed);
+    }
+
+    /** Includes the FINISHING tasks, because a crash counts against a task until its final change is written. */
+    private int maxNodeDeathsWithout(@Nullable ClaimedTask ignored) {
+        int lastChance = TaskSupervisor.DEATHS_TO_PARK - 1;
+        return tasks.stream()
+                .filter(claimed -> claimed != ignored)
+                .map(ClaimedTask::record)
+                // The awaited task may be a suspect too, which would then never start.
+                .filter(task -> task.nodeDeaths() > 0 && !awaitsResult.test(task.id()))
+                .mapToInt(task -> task.nodeDeaths() >= lastChance ? 0 : lastChance - 1)
+                .min()
+                .orElse(Integer.MAX_VALUE);
     }
 
     /** Assigns a slot to the waiting task of the highest rank for which one is free, oldest first. Returns that task, or null. */
@@ -96,7 +133,8 @@ final class ClaimedTasks {
             String name = claimed.task().name();
             if (claimed.state() == ClaimState.WAITING
                     && (best == null || claimed.rank() > best.rank())
-                    && !namesWithoutSlot.contains(name)) {
+                    && !namesWithoutSlot.contains(name)
+                    && mayRunBesideOthers(claimed)) {
                 if (startableCount(name) > 0) {
                     best = claimed;
                 } else {

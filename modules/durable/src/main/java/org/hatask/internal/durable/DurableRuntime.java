@@ -102,6 +102,7 @@ final class DurableRuntime {
                 settings,
                 dependencies,
                 limits,
+                this::awaitsResult,
                 task -> {
                     if (cancelling.contains(task.id()) || successors.isReplaced(task)) {
                         return record -> Transitions.skipRun(record, store.now());
@@ -173,6 +174,10 @@ final class DurableRuntime {
         ScheduledExecutorService scheduler = new GuardedScheduler(size, threads);
         schedulers.add(scheduler);
         return scheduler;
+    }
+
+    private boolean awaitsResult(String taskId) {
+        return awaited.isWaiting(taskId);
     }
 
     private void wakeWorker() {

@@ -174,11 +174,21 @@ final class TaskPoller {
                 ? store.now().minus(OVERDUE_AFTER)
                 : null;
         ClaimRequest request = new ClaimRequest(
-                holder, withFormerNames(wanted), leaveToOthers, atMost, prefetches, effective, overdueBefore);
+                holder,
+                withFormerNames(wanted),
+                leaveToOthers,
+                atMost,
+                prefetches,
+                effective,
+                overdueBefore,
+                claimedTasks.maxNodeDeaths());
         List<TaskRecord> records = store.claim(request, pacer::retrySoon);
         lastClaimWasFull = records.size() == atMost;
         successfulClaims += records.isEmpty() ? 0 : 1;
-        records.forEach(record -> track(worker, record, effective, overdueBefore));
+        List<ClaimedTask> claimed = records.stream()
+                .map(record -> toClaimed(worker, record, effective, overdueBefore))
+                .toList();
+        claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
         if (records.size() < atMost) {
             wanted.keySet().forEach(onExhausted);
@@ -255,19 +265,17 @@ final class TaskPoller {
         return claimableByName;
     }
 
-    private void track(String worker, TaskRecord record, List<TaskLimit> effective, @Nullable Instant overdueBefore) {
+    private ClaimedTask toClaimed(
+            String worker, TaskRecord record, List<TaskLimit> effective, @Nullable Instant overdueBefore) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
         boolean overdue = overdueBefore != null && record.dueAt().isBefore(overdueBefore);
-        ClaimedTask claimed = new ClaimedTask(
+        return new ClaimedTask(
                 worker,
                 task,
                 record,
                 nanoTime.getAsLong(),
                 overdue ? Integer.MAX_VALUE : record.flow().priority(),
                 ClusterLimits.applyingTo(task.names(), effective));
-        if (!claimedTasks.add(claimed)) {
-            runner.release(claimed);
-        }
     }
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */

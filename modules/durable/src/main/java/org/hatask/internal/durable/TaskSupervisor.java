@@ -49,9 +49,10 @@ public final class TaskSupervisor implements ClusterListener {
 
     /**
      * The poison limit: a task is parked after this many nodes have died while executing the task. The task may be the cause, so it
-     * runs again only if an operator retries it.
+     * runs again only if an operator retries it. After the first death, all tasks restart in parallel. After the second death,
+     * {@link ClaimedTasks} keeps them apart, so that the third death parks only its cause.
      */
-    public static final int DEATHS_TO_PARK = 2;
+    public static final int DEATHS_TO_PARK = 3;
 
     private static final int BATCH_SIZE = 200;
     private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
@@ -191,7 +192,10 @@ public final class TaskSupervisor implements ClusterListener {
         for (String incarnation : incarnations) {
             if (store.releaseNode(incarnation, haveDied)) {
                 String event = haveDied ? "has died" : "has left the cluster";
-                log.info("The node with incarnation {} {}; its durable tasks are reassigned", OneLine.of(incarnation), event);
+                log.info(
+                        "The node with incarnation {} {}; its durable tasks are reassigned",
+                        OneLine.of(incarnation),
+                        event);
             }
             // A node that is alive after all registers as a new worker, which must keep its tasks.
             incarnations.remove(incarnation);
@@ -238,7 +242,8 @@ public final class TaskSupervisor implements ClusterListener {
         String reason = "Node " + nodeOf(task)
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
         boolean excused = workers.stream().anyMatch(worker -> worker.wasStopping() && task.isHeldBy(worker.id()));
-        return Transitions.markLost(excused ? Transitions.excuseAttempt(task, task.attempt()) : task, now, reason, DEATHS_TO_PARK);
+        return Transitions.markLost(
+                excused ? Transitions.excuseAttempt(task, task.attempt()) : task, now, reason, DEATHS_TO_PARK);
     }
 
     private long reportReassignments(List<TaskChange> changes) {

@@ -99,6 +99,7 @@ final class TaskWorker {
             WorkerSettings settings,
             TaskManager.DurableDependencies dependencies,
             ClusterLimits limits,
+            Predicate<String> awaitsResult,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             BiFunction<TaskDefinition, String, BatchResult> batchResults,
             LongSupplier nanoTime,
@@ -121,7 +122,8 @@ final class TaskWorker {
                 settings.concurrency(),
                 mayUseExtraSlot,
                 dependencies.registry().get()::concurrency,
-                dependencies.executor());
+                dependencies.executor(),
+                awaitsResult);
         runner = new AttemptRunner(
                 store,
                 writer,
@@ -255,7 +257,10 @@ final class TaskWorker {
 
     private void onCapacityChanged(ClaimedTask claimed) {
         if (!claimed.holdsLimit()) {
-            if (poller.hasBacklog() && claimedTasks.needsMore(claimed.task().name())) {
+            // The end of a suspect may allow the claim of other suspects.
+            if (claimed.record().nodeDeaths() > 0
+                    || poller.hasBacklog()
+                            && claimedTasks.needsMore(claimed.task().name())) {
                 pollJob.runSoon();
             }
         } else if (claimed.state() == ClaimedTask.ClaimState.DONE) {

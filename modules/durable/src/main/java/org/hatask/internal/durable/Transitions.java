@@ -204,12 +204,11 @@ public final class Transitions {
 
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@link Housekeeper}. */
     public static TaskRecord markExpired(TaskRecord task, Instant now) {
-            String last = task.failure() == null
-                    ? ""
-                    : ", last error: " + task.failure().message();
-            String message = "The time to live expired before the %s attempt (%s attempts made%s)."
-                    .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
- return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
+        String last =
+                task.failure() == null ? "" : ", last error: " + task.failure().message();
+        String message = "The time to live expired before the %s attempt (%s attempts made%s)."
+                .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
+        return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
     }
 
     /** Fails a waiting task: PENDING or RETRY_WAIT → FAILED. */

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * lease has expired. One lease covers all claimed tasks. A dedicated thread renews the lease five times per lease length, so neither
  * the number of tasks nor a slow task delays a renewal.
  *
- * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master. 
+ * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master.
  * After losing its lease, the node registers under a new id.
  *
  * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of

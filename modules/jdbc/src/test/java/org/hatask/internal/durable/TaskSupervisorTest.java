@@ -49,11 +49,7 @@ class TaskSupervisorTest {
     private final SettableClock clock = new SettableClock();
     private final TaskStore store = stores.openWithClock(clock);
     private final WorkerLease lease = new WorkerLease(
-            store,
-            new TaskStoreMonitor(Clock.systemUTC()),
-            SELF, Duration.ofMinutes(1),
-            System::nanoTime,
-            () -> {});
+            store, new TaskStoreMonitor(Clock.systemUTC()), SELF, Duration.ofMinutes(1), System::nanoTime, () -> {});
     private final List<TaskReassignedEvent> events = new ArrayList<>();
     private final AtomicInteger changed = new AtomicInteger();
     private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
@@ -164,7 +160,8 @@ class TaskSupervisorTest {
         limited.add("task");
         TaskRecord before = running("t", 2);
         die(OTHER);
-        TaskSupervisor started = new TaskSupervisor(store, EngineInternals.writer(store), lease, nanos::get, events::add, () -> {}, limited::contains);
+        TaskSupervisor started = new TaskSupervisor(
+                store, EngineInternals.writer(store), lease, nanos::get, events::add, () -> {}, limited::contains);
 
         clock.ahead = lease.length().minusMillis(1);
         started.supervise();
@@ -234,8 +231,9 @@ class TaskSupervisorTest {
     }
 
     @Test
-    void taskIsParkedAfterTheSecondNodeDeath() {
-        change(Transitions.markLost(running("t", 9), store.now(), "another died", 2));
+    void taskIsParkedAfterTheThirdNodeDeath() {
+        change(Transitions.markLost(
+                running("t", 9).edit(draft -> draft.nodeDeaths = 1), store.now(), "another died", 3));
         change(task("t").claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, NodeLoss.RERUN));
 
         die(OTHER);
@@ -326,8 +324,13 @@ class TaskSupervisorTest {
 
     @Test
     void leasesAreNotOverSinceTheClockOfTheStoreWasSetAhead() {
-        WorkerLease shorter =
-                new WorkerLease(store, new TaskStoreMonitor(clock), node("c", NodeState.UP), Duration.ofSeconds(3), nanos::get, () -> {});
+        WorkerLease shorter = new WorkerLease(
+                store,
+                new TaskStoreMonitor(clock),
+                node("c", NodeState.UP),
+                Duration.ofSeconds(3),
+                nanos::get,
+                () -> {});
         TaskSupervisor watching = new TaskSupervisor(
                 store,
                 EngineInternals.writer(store),

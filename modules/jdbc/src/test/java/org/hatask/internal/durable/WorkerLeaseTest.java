@@ -34,8 +34,8 @@ class WorkerLeaseTest {
     private final FlakyStore flaky = new FlakyStore(store);
     private final AtomicInteger told = new AtomicInteger();
     private final TaskStoreMonitor watch = new TaskStoreMonitor(time.withZone(ZoneOffset.UTC));
-    private final WorkerLease lease =
-            new WorkerLease(flaky.store(), watch, aNode("n1", "abc").build(), LENGTH, nanos::get, told::incrementAndGet);
+    private final WorkerLease lease = new WorkerLease(
+            flaky.store(), watch, aNode("n1", "abc").build(), LENGTH, nanos::get, told::incrementAndGet);
 
     @BeforeEach
     void register() {

@@ -341,7 +341,7 @@ class DurableTasksIT extends ProcessTest {
         return watch.first().get(watch.first().lastKey());
     }
 
-    /** Waits until all tasks have finished. Like an operator, retries the tasks that were parked after two node losses. */
+    /** Waits until all tasks have finished. Like an operator, retries the tasks that were parked after three node losses. */
     private Map<String, Task> awaitEnds() {
         Map<String, Task> over = new HashMap<>();
         List<String> parked = new ArrayList<>();
@@ -358,7 +358,7 @@ class DurableTasksIT extends ProcessTest {
             return over.size() == acknowledged.size();
         });
         if (!parked.isEmpty()) {
-            report("parked after two node losses, and retried: %s", parked);
+            report("parked after three node losses, and retried: %s", parked);
         }
         assertThat(acknowledged.values().stream().filter(id -> !over.containsKey(id)))
                 .as("tasks that are not over " + TASKS_END + " later")
@@ -372,7 +372,7 @@ class DurableTasksIT extends ProcessTest {
             for (Task task : client.find(node, ids).values()) {
                 if (task.isOver()) {
                     over.put(task.id(), task);
-                } else if (task.state().equals("PARKED") && task.attempts() >= 2) {
+                } else if (task.state().equals("PARKED") && task.attempts() >= 3) {
                     parked.add(task.toString());
                     client.retry(node, task.id());
                 }

@@ -173,7 +173,8 @@ public final class SimulatedSchedule {
             lease = new WorkerLease(
                     workerStore,
                     new TaskStoreMonitor(process.clock()),
-                    self, LEASE,
+                    self,
+                    LEASE,
                     process::nanoTime,
                     this::checkLease);
             supervisor = new TaskSupervisor(

@@ -73,7 +73,7 @@ final class SimulatedTaskStore {
     }
 
     public void register(String worker, String nodeId, String incarnation, Duration lease) {
- incarnations.put(worker, incarnation);
+        incarnations.put(worker, incarnation);
         leaseEnds.put(worker, now().plus(lease));
     }
 
@@ -94,7 +94,9 @@ final class SimulatedTaskStore {
                 .filter(worker -> incarnations.get(worker).equals(incarnation))
                 .toList();
         workers.forEach(worker -> recoverAfter.put(worker, leaseEnds.remove(worker)));
-        recoverAfter.keySet().removeIf(worker -> hasDied && incarnations.get(worker).equals(incarnation));
+        recoverAfter
+                .keySet()
+                .removeIf(worker -> hasDied && incarnations.get(worker).equals(incarnation));
         return !workers.isEmpty();
     }
 

@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the limits in the cluster. A task is claimed only if all limits that list its name allow that
  * @param overdueBefore tasks that were due before this time are claimed first, oldest first and regardless of their priority; null to
  *     claim strictly by priority
+ * @param maxNodeDeaths a task with more {@linkplain TaskRecord#nodeDeaths node deaths} is not claimed
  */
 public record ClaimRequest(
         Lease holder,
@@ -39,7 +40,8 @@ public record ClaimRequest(
         int atMost,
         boolean inAdvance,
         List<TaskLimit> limits,
-        @Nullable Instant overdueBefore) {
+        @Nullable Instant overdueBefore,
+        int maxNodeDeaths) {
 
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
@@ -49,7 +51,7 @@ public record ClaimRequest(
     /** Creates a request without limits that claims strictly by priority. */
     public ClaimRequest(
             Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
-        this(holder, tasks, leaveToOthers, atMost, inAdvance, List.of(), null);
+        this(holder, tasks, leaveToOthers, atMost, inAdvance, List.of(), null, Integer.MAX_VALUE);
     }
 
     /**
@@ -93,7 +95,8 @@ public record ClaimRequest(
     public ClaimRequest narrowedTo(Set<String> names, int count) {
         Map<String, Claimable> wanted = new HashMap<>(tasks);
         wanted.keySet().retainAll(names);
-        return new ClaimRequest(holder, wanted, leaveToOthers, count, inAdvance, limitsOf(names), overdueBefore);
+        return new ClaimRequest(
+                holder, wanted, leaveToOthers, count, inAdvance, limitsOf(names), overdueBefore, maxNodeDeaths);
     }
 
     public boolean isOverdue(Instant dueAt) {

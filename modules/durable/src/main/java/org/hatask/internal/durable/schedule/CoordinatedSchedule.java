@@ -10,7 +10,6 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.StoredTimes;
-import org.hatask.internal.durable.TaskSupervisor;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
@@ -36,6 +35,9 @@ record CoordinatedSchedule(
         @Nullable OpenRun run,
         @Nullable Instant busyUntil,
         @Nullable RunFailure failure) {
+
+    /** A run fails after this many nodes have died during the run, which may be the cause. */
+    private static final int DEATHS_TO_FAIL = 2;
 
     /**
      * A run that has not finished.
@@ -177,7 +179,7 @@ record CoordinatedSchedule(
     CoordinatedSchedule afterInterruption(TaskDefinition definition, int deaths, String reason, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
         int nodeDeaths = open.nodeDeaths() + (open.ownerStops() ? 0 : deaths);
-        return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < TaskSupervisor.DEATHS_TO_PARK
+        return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < DEATHS_TO_FAIL
                 ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), nodeDeaths, now))
                 : finish(definition, reason, now);
     }

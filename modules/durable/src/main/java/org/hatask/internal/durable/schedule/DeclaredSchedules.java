@@ -15,7 +15,6 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.TaskSupervisor;
-import org.hatask.internal.durable.WorkerLease;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -89,8 +88,6 @@ final class DeclaredSchedules {
     private boolean isDeclaredHere(Schedule schedule) {
         return schedule.declarations().hasNode(Set.of(node.self().incarnation()));
     }
-
-    
 
     /** Runs one round, and returns whether a schedule may have changed. */
     boolean reconcile() {

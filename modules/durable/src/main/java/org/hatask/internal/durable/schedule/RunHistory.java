@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.HaSchedule;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -65,11 +64,7 @@ public record RunHistory(
         List<PastRun> runs = Stream.concat(Stream.of(new PastRun(run.id(), finished)), recent.stream())
                 .limit(RECENT_RUNS)
                 .toList();
-        return new RunHistory(
-                counted,
-                runs,
-                failedRunId,
-                endOfWork(run));
+        return new RunHistory(counted, runs, failedRunId, endOfWork(run));
     }
 
     RunHistory withFailedRun(@Nullable String runId) {

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.schedule;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.List;
@@ -185,8 +184,9 @@ public record Schedule(
     private int countMissedTimes(TaskRecord task) {
         Instant start = RunHistory.startOf(task);
         int covered = misfire == Misfire.RUN_ALL ? 1 : timetable.countPassedTimes(start);
-        boolean countsAsRun = task.attempt() > 0 ? !MissedRuns.isLate(timetable.next(), start) : RunHistory.hasFailed(task);
- return countsAsRun ? Math.max(0, covered - 1) : covered;
+        boolean countsAsRun =
+                task.attempt() > 0 ? !MissedRuns.isLate(timetable.next(), start) : RunHistory.hasFailed(task);
+        return countsAsRun ? Math.max(0, covered - 1) : covered;
     }
 
     /** Turns this row into a reference to another name. */

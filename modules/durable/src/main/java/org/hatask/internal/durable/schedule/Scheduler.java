@@ -146,11 +146,14 @@ final class Scheduler {
 
     /** Stores a failed task in place of the run, so that the status reports the failure and an operator can retry the run. */
     private void failMissingRun(Schedule schedule, String runId) {
-        String message = "Run " + OneLine.of(runId) + " of schedule " + schedule.key() + " was deleted or cannot be read.";
+        String message =
+                "Run " + OneLine.of(runId) + " of schedule " + schedule.key() + " was deleted or cannot be read.";
         log.error("{} The run counts as failed, and the schedule continues with its next time", message);
         Instant now = tasks.now();
-        Instant time = schedule.hasRun(Schedule.RunKind.PLANNED) ? schedule.timetable().next() : now;
-        TaskRecord failed = Transitions.failWithoutAttempt(newRun(schedule, time), now, new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null));
+        Instant time =
+                schedule.hasRun(Schedule.RunKind.PLANNED) ? schedule.timetable().next() : now;
+        TaskRecord failed = Transitions.failWithoutAttempt(
+                newRun(schedule, time), now, new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null));
         finish(schedule, failed, List.of(failed));
     }
 
@@ -159,7 +162,9 @@ final class Scheduler {
         TaskRecord earlier = unresolvedFailure(schedule).orElse(null);
         Schedule after = schedule.afterRun(run, earlier);
         List<TaskChange> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
-                .filter(task -> task.failedAt() != null && !newTasks.contains(task) && !task.id().equals(after.history().failedRunId()))
+                .filter(task -> task.failedAt() != null
+                        && !newTasks.contains(task)
+                        && !task.id().equals(after.history().failedRunId()))
                 .map(task -> new TaskChange(task, resolve(task)))
                 .toList();
         store.update(List.of(after), newTasks, resolved);

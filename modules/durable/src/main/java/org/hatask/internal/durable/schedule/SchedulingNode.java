@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.schedule;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;

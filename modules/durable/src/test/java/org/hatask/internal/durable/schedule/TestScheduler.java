@@ -19,23 +19,17 @@ public final class TestScheduler {
     final Scheduler scheduler;
     final DeclaredSchedules declared;
     final String worker;
- private final String incarnation;
+    private final String incarnation;
     private final TaskStore store;
     private int lastId;
 
     public TestScheduler(TaskStore store, ClusterState cluster, Consumer<Object> events, TaskDefinition... tasks) {
         this.store = store;
         incarnation = cluster.view().self().incarnation();
- worker = incarnation + ".1";
+        worker = incarnation + ".1";
         registry = new TaskRegistry(List.of(tasks));
         SchedulingNode node = new SchedulingNode(
-                cluster,
-                registry,
-                Tasks.CODEC,
-                List.of(tasks),
-                () -> worker + "-" + ++lastId,
-                run -> {},
-                events);
+                cluster, registry, Tasks.CODEC, List.of(tasks), () -> worker + "-" + ++lastId, run -> {}, events);
         declared = new DeclaredSchedules(store, node, (task, continueWith) -> true);
         scheduler = new Scheduler(store, node, declared);
         schedules = new Schedules(store, node, scheduler, () -> {});

@@ -186,6 +186,7 @@ final class JdbcClaim {
         return """
                 {waiting} AND due_at <= {now} AND NOT {outdated} AND {decryptable} AND signature = %s
                 AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowPlus 0 - %s})
+                AND node_deaths <= :maxNodeDeaths
                 AND (predecessor IS NULL
                      OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
                 """.formatted(signature, leftToOthersMillis);
@@ -231,6 +232,8 @@ final class JdbcClaim {
                 request.inAdvance(),
                 "worker",
                 request.holder().worker(),
+                "maxNodeDeaths",
+                request.maxNodeDeaths(),
                 "node",
                 request.holder().nodeId(),
                 "atMost",
@@ -306,8 +309,13 @@ final class JdbcClaim {
 
     private List<ClaimCandidate> candidates(SqlSession session, List<QueueRange> from, QueueWindow window)
             throws SQLException {
-        Map<String, Object> parameters =
-                new HashMap<>(Map.of("node", request.holder().nodeId(), "size", window.size(request.atMost())));
+        Map<String, Object> parameters = new HashMap<>(Map.of(
+                "maxNodeDeaths",
+                request.maxNodeDeaths(),
+                "node",
+                request.holder().nodeId(),
+                "size",
+                window.size(request.atMost())));
         for (int i = 0; i < from.size(); i++) {
             TaskQueue queue = from.get(i).queue();
             parameters.put("task" + i, queue.task());

@@ -77,8 +77,6 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     /** A batch of {@link #abandoned} or {@link #outdated} tasks is full when its payloads reach this many bytes. */
     private static final long BATCH_BYTES = 4 << 20;
 
-
-
     private static final String HELD_BY = """
             SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index state}
             WHERE cluster = {cluster} AND {running} AND {filter worker = :worker}
@@ -487,7 +485,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean runMaintenance() {
- workers.prune(now());
+        workers.prune(now());
         boolean hasMore = laneMaintenance.run();
         return journal.deleteUnused() || hasMore;
     }

@@ -204,6 +204,7 @@ final class LaneTasks {
     /** Adds the parameters that are the same for all tasks. */
     private Map<String, Object> common(Map<String, ?> others) {
         Map<String, Object> parameters = new HashMap<>(others);
+        parameters.put("maxNodeDeaths", request.maxNodeDeaths());
         parameters.put("node", request.holder().nodeId());
         parameters.put("worker", request.holder().worker());
         return parameters;

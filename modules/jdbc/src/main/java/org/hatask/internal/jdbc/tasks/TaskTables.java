@@ -60,7 +60,9 @@ final class TaskTables {
                         Map.entry("checkpoints", table + "_checkpoint"),
                         Map.entry("progress", table + "_progress"),
                         Map.entry("workers", settings.prefix() + "worker"),
- Map.entry("workerIsActive", "EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.id = :worker AND w.recover_after IS NULL)"),
+                        Map.entry(
+                                "workerIsActive",
+                                "EXISTS (SELECT 1 FROM {workers} w WHERE w.cluster = {cluster} AND w.id = :worker AND w.recover_after IS NULL)"),
                         Map.entry("control", settings.prefix() + "control"),
                         Map.entry("lanes", table + "_lane"),
                         Map.entry("signals", table + "_signal"),

@@ -26,7 +26,8 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
             INSERT INTO {workers} (cluster, id, node_id, incarnation, lease_until)
             VALUES ({cluster}, :id, :node, :incarnation, {nowPlus :lease})
             """;
-    private static final String RENEW = "UPDATE {workers} SET lease_until = {nowPlus :lease}" + ACTIVE + " AND id = :id";
+    private static final String RENEW =
+            "UPDATE {workers} SET lease_until = {nowPlus :lease}" + ACTIVE + " AND id = :id";
     private static final String END_DEAD = END_NOW + OF_NODE + " AND (recover_after IS NULL OR recover_after > {now})";
     private static final String END_CUT_OFF =
             "UPDATE {workers} SET recover_after = lease_until" + OF_NODE + " AND recover_after IS NULL";
@@ -38,7 +39,10 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
 
     void register(String id, String node, String incarnation, Duration lease) {
         if (!renew(id, lease)) {
-            writeLease(REGISTER, lease, Map.of("id", id, "node", node, "incarnation", incarnation, "lease", lease.toMillis()));
+            writeLease(
+                    REGISTER,
+                    lease,
+                    Map.of("id", id, "node", node, "incarnation", incarnation, "lease", lease.toMillis()));
         }
     }
 

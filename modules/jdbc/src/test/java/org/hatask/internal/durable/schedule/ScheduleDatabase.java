@@ -56,7 +56,8 @@ final class ScheduleDatabase implements AutoCloseable {
     }
 
     void clear() {
-        Stream.of("ha_schedule", "ha_task", "ha_task_history", "ha_worker").forEach(table -> jdbc.execute("DELETE FROM " + table));
+        Stream.of("ha_schedule", "ha_task", "ha_task_history", "ha_worker")
+                .forEach(table -> jdbc.execute("DELETE FROM " + table));
         store.paused().forEach(store::resume);
     }
 

@@ -385,7 +385,7 @@ class SchedulesTest {
         database.now = at("01T12:05");
         begin("nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
-        
+
         node.pause("nightly", "anna", false);
         database.now = database.now.plus(LEASE);
 

@@ -418,7 +418,8 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 10,
                 false,
                 List.of(new TaskLimit("mail", Set.of("mail"), 1, null, true, true)),
-                null);
+                null,
+                Integer.MAX_VALUE);
         for (String id : ids) {
             List<TaskRecord> claimed = Awaitility.await().until(() -> rotated.claim(inOrder), any -> !any.isEmpty());
             assertThat(claimed).extracting(TaskRecord::id).containsExactly(id);

@@ -653,7 +653,15 @@ public abstract class FlowControlConformanceTest {
             boolean keyed = MAIL_AND_BILL.contains(name);
             wanted.put(name, new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN, keyed));
         }
-        return new ClaimRequest(new Lease(worker, "n1"), wanted, Duration.ZERO, atMost, false, limits, overdueBefore);
+        return new ClaimRequest(
+                new Lease(worker, "n1"),
+                wanted,
+                Duration.ZERO,
+                atMost,
+                false,
+                limits,
+                overdueBefore,
+                Integer.MAX_VALUE);
     }
 
     private List<TaskRecord> claim(int atMost) {

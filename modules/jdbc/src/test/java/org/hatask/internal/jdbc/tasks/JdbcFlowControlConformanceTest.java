@@ -382,7 +382,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 10,
                 false,
                 List.of(limits),
-                null);
+                null,
+                Integer.MAX_VALUE);
     }
 
     /** Claims tasks, lets them succeed, and returns their ids. */

@@ -1055,7 +1055,9 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             changes.add("claim_no = " + value);
         }
         for (String time : List.of("1000-01-01 00:00:00", "9999-12-31 00:00:00")) {
-            jdbc.update("INSERT INTO ha_worker (cluster, id, node_id, incarnation, lease_until) VALUES ('shop', '%1$s', 'n', 'i', '%1$s')".formatted(time));
+            jdbc.update(
+                    "INSERT INTO ha_worker (cluster, id, node_id, incarnation, lease_until) VALUES ('shop', '%1$s', 'n', 'i', '%1$s')"
+                            .formatted(time));
         }
         for (String column : List.of("submitted_at", "due_at", "expires_at", "ended_at", "failed_at")) {
             impossibleTimes().forEach(time -> changes.add(column + " = " + time));

@@ -481,6 +481,19 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
+    void aClaimSkipsTasksWithTooManyNodeDeaths() {
+        register("w.1");
+        for (int deaths : List.of(2, 1)) {
+            submit(task("mail").build(store).edit(draft -> draft.nodeDeaths = deaths));
+        }
+
+        assertThat(store.claim(
+                        new ClaimRequest(new Lease("w.1", "n1"), ALL, Duration.ZERO, 9, false, List.of(), null, 1)))
+                .extracting(TaskRecord::nodeDeaths)
+                .containsExactly(1);
+    }
+
+    @Test
     void aWorkerIsExpiredWhenItsLeaseHasRunOut() {
         registerBriefly("w.1", Duration.ofMillis(200));
         register("w.2");
@@ -990,7 +1003,8 @@ public abstract class TaskStoreConformanceTest {
                 2,
                 false,
                 List.of(),
-                store.now().minusSeconds(600));
+                store.now().minusSeconds(600),
+                Integer.MAX_VALUE);
 
         for (int from = 0; from < expected.size(); from += 2) {
             assertThat(claimIds(two)).isEqualTo(expected.subList(from, from + 2));
