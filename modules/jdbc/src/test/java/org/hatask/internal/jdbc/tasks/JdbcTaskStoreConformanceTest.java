@@ -679,6 +679,21 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.find(List.of("\0"))).isEmpty();
     }
 
+    @Test
+    void aTaskIsClaimedBetweenManyTasksOfAnotherSignature() {
+        register("w.1");
+        Instant start = newest.now().minusSeconds(60);
+        List<TaskRecord> tasks = newest.submit(IntStream.range(0, JdbcClaim.MAX_SKIPPED + 20)
+                .mapToObj(i -> task("mail").at(start.plusMillis(i)).build(newest))
+                .toList());
+        String own = id(tasks, JdbcClaim.MAX_SKIPPED + 10);
+        jdbc.update("UPDATE ha_task SET signature = '(int)void' WHERE id <> ?", own);
+
+        assertThat(newest.claim(request("w.1", ALL, 1)))
+                .extracting(TaskRecord::id)
+                .containsExactly(own);
+    }
+
     // History
 
     @Test

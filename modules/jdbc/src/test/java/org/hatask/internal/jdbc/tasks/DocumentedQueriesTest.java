@@ -1,0 +1,98 @@
+package org.hatask.internal.jdbc.tasks;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Documentation;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Runs the queries of {@code docs/database.md} on rows that the store has written. */
+class DocumentedQueriesTest {
+
+    private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no paper", null);
+
+    @Nested
+    @NeedsDatabase(DatabaseKind.POSTGRESQL)
+    class PostgreSql {
+
+        @Test
+        void eachQueryFindsOnlyItsTask(DatabaseServer server) throws IOException {
+            check(server, "SET TIME ZONE 'Asia/Tokyo'");
+        }
+    }
+
+    @Nested
+    @NeedsDatabase(DatabaseKind.MARIADB)
+    class MariaDb {
+
+        @Test
+        void eachQueryFindsOnlyItsTask(DatabaseServer server) throws IOException {
+            check(server, "SET time_zone = '+00:00'");
+        }
+    }
+
+    private static void check(DatabaseServer server, String setZone) throws IOException {
+        try (HikariDataSource pool = JdbcTaskStoreConformanceTest.newPool(server.dataSource(""))) {
+            pool.setConnectionInitSql(setZone);
+            try (TaskStore store = new JdbcTaskStore(
+                    pool,
+                    new JdbcStoreSettings(
+                            "ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE))) {
+                fill(store);
+            }
+
+            List<Map<String, Object>> rows = Documentation.samples("sql").stream()
+                    .filter(sample -> sample.page().endsWith("docs/database.md")
+                            && sample.text().contains("\nSELECT"))
+                    .map(sample -> new JdbcTemplate(pool).queryForMap(sample.text()))
+                    .toList();
+
+            assertThat(rows)
+                    .extracting(row -> row.get("task"))
+                    .containsExactly("due", "failed", "running", "retried", "succeeded");
+            assertThat(rows.get(1).get("failure")).asString().contains("no paper");
+            assertThat(rows.get(2)).containsEntry("last_node_id", "n2");
+        }
+    }
+
+    private static void fill(TaskStore store) {
+        Instant now = store.now();
+        Instant old = now.minus(Duration.ofDays(2));
+        store.submit(List.of(task("due", old), task("later", now.plusSeconds(600))));
+        run(store, "running", task -> task);
+        run(store, "failed", task -> Transitions.markFailed(task, now, FAILURE, null));
+        run(store, "failedLongAgo", task -> Transitions.markFailed(task, old, FAILURE, null));
+        run(store, "retried", task -> Transitions.markFailed(task, now, FAILURE, Duration.ofHours(1)));
+        run(store, "succeeded", task -> Transitions.markSucceeded(task, now, "1"));
+        run(store, "succeededLongAgo", task -> Transitions.markSucceeded(task, old, "1"));
+        run(store, "cancelled", task -> Transitions.markCancelled(task, now));
+    }
+
+    private static void run(TaskStore store, String name, UnaryOperator<TaskRecord> end) {
+        Instant start = store.now().minus(Duration.ofDays(3));
+        store.submit(List.of(task(name, start)));
+        store.change(
+                List.of(name), task -> end.apply(task.claimedBy(new Lease("w.1", "n2"), start, 0, NodeLoss.RERUN)));
+    }
+
+    private static TaskRecord task(String name, Instant dueAt) {
+        return TaskRecord.submitted(name, name, "()void", "[]", dueAt, "n1", null, Duration.ZERO, null, 3);
+    }
+}
