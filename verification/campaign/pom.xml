@@ -35,6 +35,11 @@
       <artifactId>postgresql</artifactId>
       <scope>runtime</scope>
     </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The launchers and the proxy, without the test libraries. -->
     <dependency>
       <groupId>org.hatask</groupId>

@@ -1,5 +1,6 @@
 package org.hatask.campaign;
 
+import org.hatask.campaign.check.LedgerAudit;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
@@ -52,6 +53,7 @@ public final class Campaign {
                 "Campaign for %d s: %s; %d faults; logs in %s%n",
                 options.length().toSeconds(), options.toArguments(), faults.size(), options.directory());
         History history;
+        LedgerAudit ledger;
         Report report;
         try (CampaignCluster cluster = new CampaignCluster(options.directory(), options.setup(), options.seed());
                 FaultInjector injector = new FaultInjector(cluster, timeline)) {
@@ -61,12 +63,13 @@ public final class Campaign {
             timeline.add("fault injection finished");
             Duration health = new Recovery(cluster, timeline).await(RECOVERY_TIMEOUT);
             cluster.stop();
+ ledger = cluster.ledger();
             history = HistoryReader.read(
                     options.directory(), cluster.rows(), injector.refusals(), SESSION_TIMEOUT, health);
             report = new Report(options, timeline, injector.injected(), injector.skipped(), out);
         }
-        Checker.CheckResult verdict = Checker.check(history);
-        report.print(history, verdict);
+        Checker.CheckResult verdict = Checker.check(history).with(ledger.findings());
+        report.print(history, ledger, verdict);
         report.writeTimeline(history, options.directory().resolve("timeline"));
         if (verdict.findings().isEmpty() && !options.keep()) {
             RunDirectory.delete(options.directory());

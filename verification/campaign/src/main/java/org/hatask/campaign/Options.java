@@ -1,5 +1,6 @@
 package org.hatask.campaign;
 
+import org.hatask.campaign.rig.TaskDatabase;
 import static org.hatask.campaign.Arguments.require;
 
 import java.nio.file.Path;
@@ -23,22 +24,24 @@ import org.hatask.campaign.rig.Setup;
 record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile profile, Path directory, boolean keep) {
 
     private static final Set<String> NAMES =
-            Set.of("nodes", "minutes", "seconds", "seed", "profile", "election", "ensemble", "mutation", "keep");
+            Set.of("nodes", "minutes", "seconds", "seed", "profile", "election", "ensemble", "database", "mutation", "keep");
 
     static final String USAGE = """
             usage: verification/campaign/run [--nodes=2|3|5] [--minutes=3 | --seconds=180] [--seed=<number>] [--profile=all|pauses]
                                 [--election=leader-latch|lowest-node-id|operator] [--ensemble=external|embedded|database]
-                                [--mutation=none|no-lease|no-fence] [--keep=false|true]""";
+                                [--database=h2|postgresql|mariadb] [--mutation=none|no-lease|no-fence|no-guard] [--keep=false|true]""";
 
     Options {
         int min = setup.ensemble() == Ensemble.DATABASE ? 2 : 3;
-        require(setup.nodes() >= min && setup.nodes() <= 9, "--nodes", setup.nodes(), "between " + min + " and 9");
+// More nodes would exceed the default connection limit of PostgreSQL.
+int max = setup.database() == TaskDatabase.POSTGRESQL ? 5 : 9;
+        require(setup.nodes() >= min && setup.nodes() <= max, "--nodes", setup.nodes(), "between " + min + " and " + max);
         require(length.toSeconds() >= 10, "--seconds", length.toSeconds(), "at least 10");
         require(
-                Set.of("none", "no-lease", "no-fence").contains(setup.mutation()),
+                Set.of("none", "no-lease", "no-fence", "no-guard").contains(setup.mutation()),
                 "--mutation",
                 setup.mutation(),
-                "none, no-lease or no-fence");
+                "none, no-lease, no-fence or no-guard");
     }
 
     /** @throws IllegalArgumentException if an option is invalid */
@@ -50,6 +53,7 @@ record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile pr
                         (int) given.number("nodes", 3),
                         given.choice("election", Election.LEADER_LATCH),
                         given.choice("ensemble", Ensemble.EXTERNAL),
+given.choice("database", TaskDatabase.H2),
                         given.text("mutation", "none")),
                 given.duration(3),
                 seed,
@@ -63,6 +67,6 @@ record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile pr
         return "--nodes=" + setup.nodes() + " --seconds=" + length.toSeconds() + " --seed=" + seed + " --profile="
                 + Arguments.toOptionValue(profile) + " --election=" + Arguments.toOptionValue(setup.election())
                 + " --ensemble="
-                + Arguments.toOptionValue(setup.ensemble()) + " --mutation=" + setup.mutation();
+                + Arguments.toOptionValue(setup.ensemble()) + " --database=" + Arguments.toOptionValue(setup.database()) + " --mutation=" + setup.mutation();
     }
 }

@@ -1,5 +1,6 @@
 package org.hatask.campaign;
 
+import org.hatask.campaign.check.LedgerAudit;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -48,7 +49,7 @@ final class Report {
         this.out = out;
     }
 
-    void print(History history, Checker.CheckResult verdict) {
+    void print(History history, LedgerAudit ledger, Checker.CheckResult verdict) {
         if (!verdict.findings().isEmpty()) {
             printFindings(history, verdict.findings());
         }
@@ -56,11 +57,13 @@ final class Report {
         row("nodes", options.setup().nodes());
         row("election", Arguments.toOptionValue(options.setup().election()));
         row("ensemble", Arguments.toOptionValue(options.setup().ensemble()));
+        row("task store", Arguments.toOptionValue(options.setup().database()));
         row("faults injected over", options.length().toSeconds() + " s");
         row("seed", options.seed());
         row("faults", counts(injected));
         row("faults skipped", skipped.isEmpty() ? "none" : counts(skipped));
         Figures.of(history, verdict.tolerated()).forEach(figure -> row(figure.name(), figure.value()));
+        row("accounts in the ledger", ledger.accounts().size());
         for (Finding.Rule rule : Finding.Rule.values()) {
             long broken = verdict.findings().stream()
                     .filter(finding -> finding.rule() == rule)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Runs one minute of faults on each of three clusters. The fixed seed makes failures repeatable and produces nearly every kind
+ * Runs one minute of faults on each of several clusters. The fixed seed makes failures repeatable and produces nearly every kind
  * of fault within a minute. {@code -Dcampaign.seed} selects another schedule.
  */
 @Proof
@@ -43,7 +43,7 @@ class CampaignIT {
         all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
         Options given = Options.parse(all.toArray(String[]::new));
         Path directory =
-                RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes());
+                RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes() + "-" + given.setup().database());
         Options options =
                 new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
         ByteArrayOutputStream report = new ByteArrayOutputStream();
@@ -62,6 +62,12 @@ class CampaignIT {
         assertThat(run("--nodes=5", "--seconds=60").findings()).isEmpty();
     }
 
+    @Test
+    @NeedsDatabase(DatabaseKind.MARIADB)
+    void theLedgerIsExactInMariaDb() {
+        assertThat(run("--nodes=3", "--seconds=60", "--database=mariadb").findings()).isEmpty();
+    }
+
     /** These run concurrently, because together they have only as many nodes as the large cluster. */
     @Nested
     class SmallClusters {
@@ -76,7 +82,7 @@ class CampaignIT {
         @Execution(ExecutionMode.CONCURRENT)
         @NeedsDatabase(DatabaseKind.POSTGRESQL)
         void twoNodesThatCoordinateByADatabaseKeepThemToo() {
-            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database").findings())
+            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database", "--database=postgresql").findings())
                     .isEmpty();
         }
     }

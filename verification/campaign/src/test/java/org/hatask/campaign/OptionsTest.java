@@ -1,5 +1,6 @@
 package org.hatask.campaign;
 
+import org.hatask.campaign.rig.TaskDatabase;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,16 +22,17 @@ class OptionsTest {
             "--profile=pauses",
             "--election=lowest-node-id",
             "--ensemble=embedded",
+"--database=mariadb",
             "--mutation=no-fence"
         });
 
-        assertThat(options.setup()).isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, "no-fence"));
+        assertThat(options.setup()).isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, TaskDatabase.MARIADB, "no-fence"));
         assertThat(options.length()).isEqualTo(Duration.ofMinutes(30));
         assertThat(options.seed()).isEqualTo(42);
         assertThat(options.profile()).isEqualTo(FaultSchedule.Profile.PAUSES);
         assertThat(options.toArguments())
                 .isEqualTo("--nodes=5 --seconds=1800 --seed=42 --profile=pauses --election=lowest-node-id"
-                        + " --ensemble=embedded --mutation=no-fence");
+                        + " --ensemble=embedded --database=mariadb --mutation=no-fence");
     }
 
     @Test
@@ -48,6 +50,6 @@ class OptionsTest {
         assertThatThrownBy(() -> Options.parse(new String[] {"--ensemble=3"}))
                 .hasMessage("--ensemble is '3' but must be one of external, embedded, database.");
         assertThatThrownBy(() -> Options.parse(new String[] {"--mutation=all"}))
-                .hasMessage("--mutation is 'all' but must be none, no-lease or no-fence.");
+                .hasMessage("--mutation is 'all' but must be none, no-lease, no-fence or no-guard.");
     }
 }

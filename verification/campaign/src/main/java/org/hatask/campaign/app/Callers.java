@@ -1,5 +1,8 @@
 package org.hatask.campaign.app;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import org.hatask.campaign.check.LedgerAudit;
 import jakarta.annotation.PreDestroy;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
@@ -16,8 +19,10 @@ import org.springframework.stereotype.Component;
 class Callers {
 
     private static final int KEYS = 100;
+ private static final Logger log = LoggerFactory.getLogger(Callers.class);
 
     private final Tasks tasks;
+private final Ledger ledger;
     private final EventLog events;
     private final NodeSettings settings;
     private final String node;
@@ -29,8 +34,9 @@ class Callers {
         void make(String id) throws Throwable;
     }
 
-    Callers(Tasks tasks, EventLog events, NodeSettings settings, @Value("${ha.node.id}") String node) {
+    Callers(Tasks tasks, Ledger ledger, EventLog events, NodeSettings settings, @Value("${ha.node.id}") String node) {
         this.tasks = tasks;
+this.ledger = ledger;
         this.events = events;
         this.settings = settings;
         this.node = node;
@@ -41,6 +47,9 @@ class Callers {
         Thread pulse = new Thread(this::recordHeartbeats, "heartbeat");
         pulse.setDaemon(true);
         pulse.start();
+Thread accounts = new Thread(this::openAccounts, "accounts");
+accounts.setDaemon(true);
+accounts.start();
         for (int i = 0; i < settings.callers(); i++) {
             int caller = i;
             Thread thread = new Thread(() -> callLoop(caller), "caller-" + i);
@@ -65,6 +74,25 @@ class Callers {
             do {
                 events.record("alive");
             } while (!new CountDownLatch(1).await(50, TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private void openAccounts() {
+        LedgerAudit.Kind[] kinds = LedgerAudit.Kind.values();
+        try {
+            for (int number = 0; !stopped.await(1, TimeUnit.SECONDS); number++) {
+                String account = node + "-" + ProcessHandle.current().pid() + "-" + number;
+                callsInProgress.incrementAndGet();
+                try {
+                    ledger.open(account, kinds[number % kinds.length]);
+                } catch (RuntimeException e) {
+                    // The account and its tasks commit together, so the audit holds for either outcome.
+                    log.info("Opening account {} failed or has an unknown outcome: {}", account, e.toString());
+                }
+                callsInProgress.decrementAndGet();
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

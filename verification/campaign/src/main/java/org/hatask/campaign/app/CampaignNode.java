@@ -1,5 +1,8 @@
 package org.hatask.campaign.app;
 
+import org.springframework.beans.factory.annotation.Qualifier;
+import org.hatask.spi.JdbcFence;
+import com.zaxxer.hikari.HikariDataSource;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
@@ -19,6 +22,20 @@ public class CampaignNode {
     @ConditionalOnProperty("campaign.coordination-url")
     DataSource coordination(@Value("${campaign.coordination-url}") String url) {
         return DataSourceBuilder.create().url(url).build();
+    }
+
+    /** Creates the data source of the {@link Register}, which the faults of the task store do not affect. */
+    @Bean(defaultCandidate = false)
+    HikariDataSource registerDatabase(@Value("${campaign.register-url:jdbc:h2:mem:register}") String url) {
+        HikariDataSource pool = DataSourceBuilder.create().type(HikariDataSource.class).url(url).build();
+        pool.setMaximumPoolSize(8);
+        pool.setConnectionTimeout(2000);
+        return pool;
+    }
+
+    @Bean
+    JdbcFence registerFence(JdbcFence.Factory fences, @Qualifier("registerDatabase") DataSource database) {
+        return fences.create(database, "register");
     }
 
     public static void main(String[] args) {

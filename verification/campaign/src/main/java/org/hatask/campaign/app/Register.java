@@ -1,5 +1,8 @@
 package org.hatask.campaign.app;
 
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import javax.sql.DataSource;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.hatask.StaleEpochException;
 import org.hatask.campaign.app.NodeSettings.Mutation;
 import org.hatask.spi.FenceBlockedException;
@@ -22,10 +25,10 @@ class Register {
     private final TransactionTemplate transactions;
     private final boolean fenced;
 
-    Register(JdbcFence fence, JdbcTemplate jdbc, TransactionTemplate transactions, NodeSettings settings) {
+    Register(JdbcFence fence, @Qualifier("registerDatabase") DataSource database, NodeSettings settings) {
         this.fence = fence;
-        this.jdbc = jdbc;
-        this.transactions = transactions;
+        this.jdbc = new JdbcTemplate(database);
+        this.transactions = new TransactionTemplate(new JdbcTransactionManager(database));
         this.fenced = settings.mutation() != Mutation.NO_FENCE;
     }
 

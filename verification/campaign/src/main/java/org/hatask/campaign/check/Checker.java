@@ -1,5 +1,6 @@
 package org.hatask.campaign.check;
 
+import java.util.stream.Stream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,7 +47,12 @@ public final class Checker {
      * @param findings the violated guarantees
      * @param tolerated the anomalies that stayed within a documented bound
      */
-    public record CheckResult(List<Finding> findings, Tolerated tolerated) {}
+    public record CheckResult(List<Finding> findings, Tolerated tolerated) {
+
+        public CheckResult with(List<Finding> more) {
+            return new CheckResult(Stream.concat(findings.stream(), more.stream()).toList(), tolerated);
+        }
+    }
 
     /**
      * Counts the anomalies that stayed within a documented bound.

@@ -1,5 +1,7 @@
 package org.hatask.campaign.rig;
 
+import org.hatask.campaign.check.LedgerAudit;
+import org.hatask.support.jdbc.DatabaseKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -41,6 +43,10 @@ public final class CampaignCluster implements AutoCloseable {
     /** The security key of all clusters that this process starts. */
     static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
+    /** The name of the task store in the {@link Network}. */
+    static final String TASK_STORE = "tasks";
+
+    private static final Duration SETTLE_TIMEOUT = Duration.ofSeconds(120);
     private static final int ZOOKEEPERS = 3;
     private static final Duration START_TIMEOUT = Duration.ofSeconds(180);
 
@@ -51,13 +57,17 @@ public final class CampaignCluster implements AutoCloseable {
     private final Http http = new Http();
     private final Map<String, JavaProcess> processes = new HashMap<>();
 
-    /** The coordination servers by name. Empty if ZooKeeper is embedded in the nodes. */
+    /** The coordination servers unless they are embedded, and the task store unless that is H2, by name. */
     private final Map<String, StoreServer> servers = new HashMap<>();
 
     private final Map<String, ShiftedClock> clocks = new HashMap<>();
     private final Map<String, Integer> nodePorts = new HashMap<>();
     private final Map<String, int[]> serverPorts = new HashMap<>();
     private final int databasePort = FreePorts.one();
+
+    // The H2 server of the register also stores the tasks, unless the setup selects another database.
+    private int taskStorePort = databasePort;
+    private String taskStoreUrl = Processes.databaseUrl(databasePort);
 
     public CampaignCluster(Path directory, Setup setup, long seed) {
         this.directory = directory.toAbsolutePath();
@@ -110,6 +120,7 @@ public final class CampaignCluster implements AutoCloseable {
         try {
             Files.createDirectories(directory);
             processes.put("db", Processes.database(directory, databasePort));
+            addTaskStore();
             addServers();
             addNodes();
         } catch (IOException e) {
@@ -118,6 +129,7 @@ public final class CampaignCluster implements AutoCloseable {
         network.startMonitoringTargets();
         process("db").start();
         await("the database", this::createTables);
+ new LedgerTable(taskStoreUrl).create();
         servers.values().forEach(StoreServer::start);
         nodes().forEach(name -> process(name).start());
         await("the cluster", () -> healthProblems().isEmpty());
@@ -130,9 +142,24 @@ public final class CampaignCluster implements AutoCloseable {
         }
     }
 
+    private void addTaskStore() {
+        if (setup.database() != TaskDatabase.H2) {
+            DatabaseProcess server = new DatabaseProcess(DatabaseKind.valueOf(setup.database().name()));
+            servers.put(TASK_STORE, server);
+            taskStorePort = server.port();
+            taskStoreUrl = server.url();
+        }
+    }
+
+    /** Returns the JDBC URL of the new route. */
+    private String addRouteToTaskStore(String node) {
+        ProxiedRoute route = network.addRoute(node, TASK_STORE, Ports.loopback(FreePorts.one()), Ports.loopback(taskStorePort), () -> true);
+        return taskStoreUrl.replace(":" + taskStorePort + "/", ":" + route.port() + "/");
+    }
+
     private void addServers() throws IOException {
         if (setup.ensemble() == Ensemble.DATABASE) {
-            PostgreSql server = new PostgreSql();
+            DatabaseProcess server = new DatabaseProcess(DatabaseKind.POSTGRESQL);
             servers.put("z1", server);
             serverPorts.put("z1", new int[] {server.port()});
             return;
@@ -218,7 +245,9 @@ public final class CampaignCluster implements AutoCloseable {
                 "--ha.node.id=" + node,
                 "--ha.node.host=" + node,
                 "--ha.security.key=" + KEY,
-                "--spring.datasource.url=" + databaseUrl(),
+                "--ha.jdbc.initialize-schema=always",
+"--spring.datasource.url=" + addRouteToTaskStore(node),
+"--campaign.register-url=" + databaseUrl(),
                 "--campaign.events=" + directory.resolve("events"),
                 "--campaign.unfenced=" + directory.resolve("unfenced.log"),
                 "--campaign.seed=" + (seed * 10 + number(node)),
@@ -255,7 +284,6 @@ public final class CampaignCluster implements AutoCloseable {
                 List.of(
                         "--ha.coordination.type=jdbc",
                         "--ha.coordination.data-source=coordination",
-                        "--ha.jdbc.initialize-schema=always",
                         "--campaign.coordination-url=jdbc:postgresql://127.0.0.1:" + addRouteToZooKeeper(node, "z1")
                                 + "/postgres?user=test");
         };
@@ -357,13 +385,30 @@ public final class CampaignCluster implements AutoCloseable {
         return problems;
     }
 
-    /** Stops the callers, waits for the calls in progress, and then stops all nodes gracefully. */
+    /** Stops the callers, waits for the calls in progress and for the ledger, and then stops all nodes gracefully. */
     public void stop() {
         nodes().forEach(node -> post(node, "/campaign/quiet"));
         Polling.until(Duration.ofSeconds(20), () -> nodes().stream()
                 .allMatch(node -> get(node, "/campaign/open").orElse("0").equals("0")));
+ Polling.until(SETTLE_TIMEOUT, this::settleLedger);
         nodes().forEach(node -> process(node).terminate());
         nodes().forEach(node -> process(node).waitFor(Duration.ofSeconds(20)));
+    }
+
+    public LedgerAudit ledger() {
+        return new LedgerTable(taskStoreUrl).read();
+    }
+
+    /** Retries the tasks that two faults have parked, as an operator would. Returns whether the ledger has settled. */
+    private boolean settleLedger() {
+        Polling.pause(Duration.ofMillis(500));
+        LedgerAudit ledger = ledger();
+        ledger.unfinished().forEach((id, state) -> {
+            if (state.equals("PARKED")) {
+                http.post(nodePorts.get("n1"), "/actuator/ha/durable", "{\"action\": \"retry\", \"id\": \"" + id + "\"}");
+            }
+        });
+        return ledger.isSettled();
     }
 
     private Optional<String> get(String node, String path) {

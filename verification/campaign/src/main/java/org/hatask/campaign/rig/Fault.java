@@ -49,7 +49,11 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         /** Like {@link #REJECT}, but the node is also cut off from ZooKeeper and cannot detect that it was deposed. */
         FALSE_CRASH(3, 3, 8),
         /** An operator promotes a node that is not the master. */
-        PROMOTE(10, 0, 1);
+        PROMOTE(10, 0, 1),
+        /** All traffic between a node and the task store is blocked. The faults of the task store are not chosen by weight. */
+        TASK_STORE_CUT(0, 1, 10),
+        /** The responses of the task store are lost, and then the connections are reset. A commit has an unknown outcome. */
+        TASK_STORE_RESET(0, 0, 2);
 
         private static final Set<Kind> SERVER_FAULTS =
                 EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);

@@ -136,6 +136,8 @@ public final class FaultInjector implements AutoCloseable {
             case REJECT -> reject(node);
             case FALSE_CRASH -> falseCrash(node);
             case PROMOTE -> promote(node);
+            case TASK_STORE_CUT -> cut(node + " <> task store", network.between(node, CampaignCluster.TASK_STORE).toList());
+            case TASK_STORE_RESET -> resetTaskStoreConnections(node);
         };
     }
 
@@ -223,6 +225,15 @@ public final class FaultInjector implements AutoCloseable {
                 .flatMap(other -> Stream.concat(network.between(server, other), network.between(node, other)))
                 .toList();
         return cut(node + " with " + server, flows);
+    }
+
+    private Result resetTaskStoreConnections(String node) {
+        Flow responses = network.flow(CampaignCluster.TASK_STORE, node);
+        responses.cut();
+        return new Injected("of " + node, () -> {
+            network.routesTo(CampaignCluster.TASK_STORE, List.of(node)).forEach(ProxiedRoute::reset);
+            responses.heal();
+        });
     }
 
     private Result killServers(List<String> servers) {

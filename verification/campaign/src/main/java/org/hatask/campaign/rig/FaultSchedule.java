@@ -1,5 +1,6 @@
 package org.hatask.campaign.rig;
 
+import java.util.Comparator;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,7 @@ public final class FaultSchedule {
 
     /** How faults are chosen. */
     public enum Profile {
-        /** All kinds, chosen by weight, every 1.5 to 5 s. */
+        /** All kinds, chosen by weight, every 1.5 to 5 s, and a fault of the task store every 5 to 12 s. */
         ALL,
         /** Only pauses longer than the session timeout; nine in ten affect the master. Used to detect the mutations. */
         PAUSES
@@ -32,15 +33,21 @@ public final class FaultSchedule {
         while (true) {
             at = at.plusMillis(profile == Profile.ALL ? random.nextInt(1_500, 5_000) : random.nextInt(7_500, 9_000));
             if (at.compareTo(length) >= 0) {
-                return List.copyOf(faults);
+                break;
             }
             faults.add(
-                    profile == Profile.ALL ? randomFault(random, at, nodes, servers, kinds) : pause(random, at, nodes));
+                    profile == Profile.ALL ? randomFault(random, at, nodes, servers, kind(random, kinds)) : pause(random, at, nodes));
         }
+        if (profile == Profile.ALL) {
+            for (at = Duration.ofSeconds(5); at.compareTo(length) < 0; at = at.plusMillis(random.nextInt(5_000, 12_000))) {
+                Kind kind = faults.size() % 3 == 0 ? Kind.TASK_STORE_CUT : Kind.TASK_STORE_RESET;
+                faults.add(randomFault(random, at, nodes, servers, kind));
+            }
+        }
+        return faults.stream().sorted(Comparator.comparing(Fault::at)).toList();
     }
 
-    private static Fault randomFault(Random random, Duration at, int nodes, int servers, Set<Kind> kinds) {
-        Kind kind = kind(random, kinds);
+    private static Fault randomFault(Random random, Duration at, int nodes, int servers, Kind kind) {
         boolean ofZooKeeper = kind == Kind.ZOOKEEPER_KILL || kind == Kind.ZOOKEEPER_RESTART;
         int target = 1 + random.nextInt(ofZooKeeper ? servers : nodes);
         int other = 1 + (target - 1 + random.nextInt(1, nodes)) % nodes;

@@ -56,6 +56,11 @@ final class ProxiedRoute implements AutoCloseable {
         proxy.cut();
     }
 
+    /** Resets the open connections. */
+ void reset() {
+ proxy.cut();
+ }
+
     synchronized void admit() {
         rejections--;
         updateListening();

@@ -6,6 +6,7 @@ package org.hatask.campaign.rig;
  * @param nodes the number of nodes
  * @param election how the master is chosen
  * @param ensemble the coordination store
+ * @param database the task store
  * @param mutation the deliberate defect, or {@code none}
  */
-public record Setup(int nodes, Election election, Ensemble ensemble, String mutation) {}
+public record Setup(int nodes, Election election, Ensemble ensemble, TaskDatabase database, String mutation) {}

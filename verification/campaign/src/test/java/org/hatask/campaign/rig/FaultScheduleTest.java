@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Test;
 
 class FaultScheduleTest {
 
-    private static final Setup THREE = new Setup(3, Election.LEADER_LATCH, Ensemble.EXTERNAL, "none");
-    private static final Setup FIVE = new Setup(5, Election.LEADER_LATCH, Ensemble.EXTERNAL, "none");
+    private static final Setup THREE = new Setup(3, Election.LEADER_LATCH, Ensemble.EXTERNAL, TaskDatabase.H2, "none");
+    private static final Setup FIVE = new Setup(5, Election.LEADER_LATCH, Ensemble.EXTERNAL, TaskDatabase.H2, "none");
     private static final Duration HALF_AN_HOUR = Duration.ofMinutes(30);
 
     @Test
@@ -38,7 +38,7 @@ class FaultScheduleTest {
 
     @Test
     void onlyWhereOperatorsDecideDoTheyPromote() {
-        Setup operated = new Setup(3, Election.OPERATOR, Ensemble.EXTERNAL, "none");
+        Setup operated = new Setup(3, Election.OPERATOR, Ensemble.EXTERNAL, TaskDatabase.H2, "none");
 
         assertThat(FaultSchedule.of(42, HALF_AN_HOUR, THREE, Profile.ALL))
                 .extracting(Fault::kind)
@@ -50,7 +50,7 @@ class FaultScheduleTest {
 
     @Test
     void whereEachNodeHostsAPeerThereAreNoServersToKill() {
-        Setup embedded = new Setup(3, Election.LEADER_LATCH, Ensemble.EMBEDDED, "none");
+        Setup embedded = new Setup(3, Election.LEADER_LATCH, Ensemble.EMBEDDED, TaskDatabase.H2, "none");
 
         assertThat(FaultSchedule.of(42, HALF_AN_HOUR, embedded, Profile.ALL))
                 .extracting(Fault::kind)

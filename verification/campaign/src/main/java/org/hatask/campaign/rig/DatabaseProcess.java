@@ -1,23 +1,28 @@
 package org.hatask.campaign.rig;
 
+import org.hatask.support.jdbc.DatabaseKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import org.hatask.support.jdbc.DatabaseServer;
 
-/** The PostgreSQL server that the nodes use for coordination. The monitor guards the state. */
-final class PostgreSql implements StoreServer {
+/** A database server for coordination or for the tasks. The monitor guards the state. */
+final class DatabaseProcess implements StoreServer {
 
     private final DatabaseServer server;
     private boolean alive = true;
 
     /** Starts the server and waits until it accepts connections. */
-    PostgreSql() {
+    DatabaseProcess(DatabaseKind kind) {
         try {
-            server = DatabaseServer.postgreSql();
+            server = DatabaseServer.of(kind);
         } catch (Exception e) {
-            throw new IllegalStateException("PostgreSQL failed to start: " + e.getMessage(), e);
+            throw new IllegalStateException("The database failed to start: " + e.getMessage(), e);
         }
     }
+
+    String url() {
+ return server.url() + "?user=" + server.user();
+ }
 
     int port() {
         return server.port();
@@ -32,7 +37,7 @@ final class PostgreSql implements StoreServer {
             server.restart();
             alive = true;
         } catch (IOException e) {
-            throw new UncheckedIOException("PostgreSQL cannot be restarted", e);
+            throw new UncheckedIOException("The database cannot be restarted", e);
         }
     }
 
@@ -42,7 +47,7 @@ final class PostgreSql implements StoreServer {
             server.kill();
             alive = false;
         } catch (Exception e) {
-            throw new IllegalStateException("PostgreSQL cannot be killed", e);
+            throw new IllegalStateException("The database cannot be killed", e);
         }
     }
 
@@ -56,7 +61,7 @@ final class PostgreSql implements StoreServer {
         try {
             server.close();
         } catch (Exception e) {
-            throw new IllegalStateException("PostgreSQL failed to stop", e);
+            throw new IllegalStateException("The database failed to stop", e);
         }
     }
 }
