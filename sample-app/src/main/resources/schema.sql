@@ -25,11 +25,11 @@ CREATE TABLE IF NOT EXISTS quote (
     node         VARCHAR(80) NOT NULL
 );
 
+-- Has no unique key, so that the drill would find a task that has committed twice.
 CREATE TABLE IF NOT EXISTS confirmation (
     account      VARCHAR(40) NOT NULL,
     trade_number BIGINT NOT NULL,
     reference    VARCHAR(80) NOT NULL,
     node         VARCHAR(80) NOT NULL,
-    confirmed_at TIMESTAMP WITH TIME ZONE NOT NULL,
-    PRIMARY KEY (account, trade_number)
+    confirmed_at TIMESTAMP WITH TIME ZONE NOT NULL
 );

@@ -1,5 +1,6 @@
 package org.hatask.sample.booking;
 
+import org.springframework.transaction.annotation.Transactional;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -13,10 +14,9 @@ import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
 
 /**
- * Sends trade confirmations to the counterparty. This sample only inserts a table row, where a real service would send a message
- * through a connection to a messaging system.
+ * Records the confirmations of trades.
  *
- * <p>{@code @MasterOnly} has an effect only with a cold standby, where the backup nodes must not open that connection. The bean then
+ * <p>{@code @MasterOnly} has an effect only with a cold standby. The bean then
  * exists only on the primary, which is the master of the cluster. With other settings, every node has the bean.
  */
 @Service
@@ -33,42 +33,27 @@ public class Confirmations {
 
     /**
      * Confirms a trade asynchronously. A call only stores the task, and any node that has this bean executes it later. The task runs
-     * again if its node fails, so it has to be idempotent: a second insert for the same account and trade number violates the key of
-     * the table, and is ignored.
+     * again if its node fails, but its success commits together with the insert. So each trade gets exactly one row, although the table
+     * has no unique key.
      *
      * @param number the number of the trade in its account
      * @param reference the client's reference of the order
-     * @throws IllegalStateException if this trade number was already confirmed with another reference
      */
     @HaTask(
             name = "confirm",
             delivery = Delivery.DURABLE,
             timeout = "15s",
             retry = @Retry(maxAttempts = 10, delay = "200ms"))
+    @Transactional
     public void confirm(String account, long number, String reference) {
-        try {
             jdbc.sql("""
-                            INSERT INTO confirmation (account, trade_number, reference, node, confirmed_at)
-                            VALUES (:account, :number, :reference, :node, :confirmedAt)""")
+                        INSERT INTO confirmation (account, trade_number, reference, node, confirmed_at)
+                        VALUES (:account, :number, :reference, :node, :confirmedAt)""")
                     .param("account", account)
                     .param("number", number)
                     .param("reference", reference)
                     .param("node", node.id())
                     .param("confirmedAt", OffsetDateTime.ofInstant(Instant.now(), ZoneOffset.UTC))
                     .update();
-        } catch (DuplicateKeyException e) {
-            String storedReference = jdbc.sql(
-                            "SELECT reference FROM confirmation WHERE account = :account AND trade_number = :number")
-                    .param("account", account)
-                    .param("number", number)
-                    .query(String.class)
-                    .single();
-            if (!storedReference.equals(reference)) {
-                throw new IllegalStateException(
-                        "Trade " + number + " of " + account + " was confirmed as " + storedReference + ", but it is "
-                                + reference,
-                        e);
-            }
-        }
     }
 }

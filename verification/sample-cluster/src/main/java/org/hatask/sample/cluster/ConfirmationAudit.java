@@ -18,16 +18,17 @@ import org.hatask.support.Polling;
  *
  * @param trades the reference of each booked trade, by account and number
  * @param confirmed the reference of each confirmed trade, by account and number
+ * @param repeated the trades that have several confirmations
  * @param tasks the number of tasks in each state
  */
-record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirmed, Map<String, Long> tasks) {
+record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirmed, Set<String> repeated, Map<String, Long> tasks) {
 
     /** Reads the tasks first. If all of them have finished, the tables that are read next contain all their confirmations. */
     static ConfirmationAudit of(Database database) {
         try (Connection connection = database.connect()) {
             Map<String, Long> tasks = tasks(connection, "confirm");
             return new ConfirmationAudit(
-                    references(connection, "trade"), references(connection, "confirmation"), tasks);
+                    references(connection, "trade"), references(connection, "confirmation"), repeated(connection), tasks);
         } catch (SQLException e) {
             throw new ClusterException("Cannot read the confirmations: " + e.getMessage());
         }
@@ -63,6 +64,18 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
         return references;
     }
 
+    private static Set<String> repeated(Connection connection) throws SQLException {
+        Set<String> repeated = new TreeSet<>();
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(
+                        "SELECT account, trade_number FROM confirmation GROUP BY account, trade_number HAVING COUNT(*) > 1")) {
+            while (row.next()) {
+                repeated.add(row.getString(1) + "/" + row.getLong(2));
+            }
+        }
+        return repeated;
+    }
+
     /** Counts the tasks of a name by state. UNION counts a task once even while it moves to the history table. */
     static Map<String, Long> tasks(Connection connection, String name) throws SQLException {
         Map<String, Long> tasks = new TreeMap<>();
@@ -91,6 +104,7 @@ record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirm
                 lost.isEmpty(),
                 "every booked trade is confirmed",
                 lost.isEmpty() ? confirmed.size() + " confirmed" : summary(lost));
+        verdict.check(repeated.isEmpty(), "no trade is confirmed twice, without idempotency code", summary(repeated));
         Set<String> wrong = confirmed.keySet().stream()
                 .filter(trade -> !confirmed.get(trade).equals(trades.get(trade)))
                 .collect(Collectors.toCollection(TreeSet::new));

@@ -234,7 +234,7 @@ final class Drill {
             if (fence.next() && fence.getLong(1) > 0) {
                 throw new ClusterException("The database " + cluster.database().url()
                         + " contains the trades of another cluster. Set DESK_DB_URL to an empty database, or drop the tables"
-                        + " trade, confirmation, quote, ha_fence and ha_task*.");
+                        + " trade, confirmation, quote and ha_*.");
             }
         } catch (SQLException e) {
             // The table does not exist yet, or the database is unreachable. Starting the cluster handles both cases.

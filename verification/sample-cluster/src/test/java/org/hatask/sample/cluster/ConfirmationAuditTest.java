@@ -1,5 +1,6 @@
 package org.hatask.sample.cluster;
 
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
@@ -66,6 +67,22 @@ public class ConfirmationAuditTest {
         }
     }
 
+    @Test
+    void tradeThatIsConfirmedTwiceIsFound() throws SQLException {
+        Database database = new Database("jdbc:h2:mem:twice", "sa", "");
+        try (Connection connection = database.connect();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE trade AS SELECT 'A' account, 1 trade_number, 'a' reference");
+            statement.execute("CREATE TABLE confirmation AS SELECT * FROM trade UNION ALL SELECT * FROM trade");
+            statement.execute("CREATE TABLE ha_task (id VARCHAR, state VARCHAR, task VARCHAR)");
+            statement.execute("CREATE TABLE ha_task_history AS SELECT 'id' id, 'SUCCEEDED' state, 'confirm' task");
+
+            Verdict verdict = new Verdict();
+            ConfirmationAudit.of(database).verify(verdict);
+            assertThat(verdict.failures()).singleElement().asString().contains("confirmed twice", "[A/1]");
+        }
+    }
+
     /** Called by the database. Finishes the only task at the moment when the audit reads its state. */
     public static String confirm(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {
@@ -78,7 +95,7 @@ public class ConfirmationAuditTest {
     private static List<String> failures(
             Map<String, String> trades, Map<String, String> confirmed, Map<String, Long> tasks) {
         Verdict verdict = new Verdict();
-        new ConfirmationAudit(trades, confirmed, tasks).verify(verdict);
+        new ConfirmationAudit(trades, confirmed, Set.of(), tasks).verify(verdict);
         return verdict.failures();
     }
 }
