@@ -1,5 +1,9 @@
 package org.hatask.benchmarks.durable;
 
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.hatask.TaskContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -21,18 +25,91 @@ final class HaTaskApplication implements DurableContender {
 
     private static final String TASK = "orders.work";
 
-    @Component("orders")
-    static class OrderService {
+    private static final String INSERT_INVOICE = "INSERT INTO invoice (description) VALUES (?)";
 
+    /** The bean with the measured task. */
+    interface OrderService {
+        void work(String argument);
+    }
+
+    @Component("orders")
+    static class PlainService implements OrderService {
+
+        @Override
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
         public void work(String argument) {
             DurableProcess.work(argument);
         }
     }
 
+    /** Inserts a row exactly once, because the success of the task commits with the row. */
+    @Component("orders")
+    static class TransactionalService implements OrderService {
+
+        private final JdbcTemplate jdbc;
+
+        TransactionalService(DataSource dataSource) {
+            jdbc = new JdbcTemplate(dataSource);
+        }
+
+        @Override
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
+        @Transactional
+        public void work(String argument) {
+            DurableProcess.work(argument);
+            jdbc.update(INSERT_INVOICE, argument);
+        }
+    }
+
+    /** Inserts a row exactly once by recording the task's id. The method is not transactional, so its success is stored separately. */
+    @Component("orders")
+    static class AppliedTableService implements OrderService {
+
+        private final JdbcTemplate jdbc;
+        private final TransactionTemplate transaction;
+
+        AppliedTableService(DataSource dataSource, PlatformTransactionManager transactions) {
+            jdbc = new JdbcTemplate(dataSource);
+            transaction = new TransactionTemplate(transactions);
+        }
+
+        @Override
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
+        public void work(String argument) {
+            transaction.executeWithoutResult(status -> {
+                DurableProcess.work(argument);
+                String id = TaskContext.current().taskId();
+                if (jdbc.update("INSERT INTO applied (task_id) VALUES (?) ON CONFLICT DO NOTHING", id) == 1) {
+                    jdbc.update(INSERT_INVOICE, argument);
+                }
+            });
+        }
+    }
+
+    private final Class<? extends OrderService> serviceType;
+
+    private HaTaskApplication(Class<? extends OrderService> serviceType) {
+        this.serviceType = serviceType;
+    }
+
+    static HaTaskApplication plain() {
+        return new HaTaskApplication(PlainService.class);
+    }
+
+    static HaTaskApplication transactional() {
+        return new HaTaskApplication(TransactionalService.class);
+    }
+
+    static HaTaskApplication withAppliedTable() {
+        return new HaTaskApplication(AppliedTableService.class);
+    }
+
     @Override
     public void createTables(DataSource dataSource) {
-        // The nodes create the tables at startup.
+        // The nodes create the tables of HA Task at startup.
+        JdbcTemplate jdbc = new JdbcTemplate(dataSource);
+        jdbc.execute("CREATE TABLE invoice (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, description TEXT NOT NULL)");
+        jdbc.execute("CREATE TABLE applied (task_id TEXT PRIMARY KEY)");
     }
 
     @Override
@@ -46,7 +123,7 @@ final class HaTaskApplication implements DurableContender {
     }
 
     /** The submitter and the workers run the same application. */
-    static final class RunningNode extends Submitter {
+    final class RunningNode extends Submitter {
 
         private final HaTaskNode node;
         private final OrderService service;
@@ -57,7 +134,7 @@ final class HaTaskApplication implements DurableContender {
             node = new HaTaskNode(
                     dataSource,
                     threads,
-                    List.of(OrderService.class),
+                    List.of(serviceType),
                     List.of(
                             "ha.node.id=" + name,
                             "ha.node.accepts-tasks=" + acceptsTasks,
