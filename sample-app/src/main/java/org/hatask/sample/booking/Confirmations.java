@@ -1,6 +1,5 @@
 package org.hatask.sample.booking;
 
-import org.springframework.transaction.annotation.Transactional;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
@@ -9,9 +8,9 @@ import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.Retry;
 import org.hatask.sample.ThisNode;
-import org.springframework.dao.DuplicateKeyException;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.stereotype.Service;
+import org.springframework.transaction.annotation.Transactional;
 
 /**
  * Records the confirmations of trades.
@@ -46,14 +45,14 @@ public class Confirmations {
             retry = @Retry(maxAttempts = 10, delay = "200ms"))
     @Transactional
     public void confirm(String account, long number, String reference) {
-            jdbc.sql("""
+        jdbc.sql("""
                         INSERT INTO confirmation (account, trade_number, reference, node, confirmed_at)
                         VALUES (:account, :number, :reference, :node, :confirmedAt)""")
-                    .param("account", account)
-                    .param("number", number)
-                    .param("reference", reference)
-                    .param("node", node.id())
-                    .param("confirmedAt", OffsetDateTime.ofInstant(Instant.now(), ZoneOffset.UTC))
-                    .update();
+                .param("account", account)
+                .param("number", number)
+                .param("reference", reference)
+                .param("node", node.id())
+                .param("confirmedAt", OffsetDateTime.ofInstant(Instant.now(), ZoneOffset.UTC))
+                .update();
     }
 }

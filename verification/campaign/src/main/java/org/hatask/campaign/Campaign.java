@@ -1,11 +1,11 @@
 package org.hatask.campaign;
 
-import org.hatask.campaign.check.LedgerAudit;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.campaign.check.Checker;
 import org.hatask.campaign.check.History;
+import org.hatask.campaign.check.LedgerAudit;
 import org.hatask.campaign.rig.CampaignCluster;
 import org.hatask.campaign.rig.Fault;
 import org.hatask.campaign.rig.FaultInjector;
@@ -63,7 +63,7 @@ public final class Campaign {
             timeline.add("fault injection finished");
             Duration health = new Recovery(cluster, timeline).await(RECOVERY_TIMEOUT);
             cluster.stop();
- ledger = cluster.ledger();
+            ledger = cluster.ledger();
             history = HistoryReader.read(
                     options.directory(), cluster.rows(), injector.refusals(), SESSION_TIMEOUT, health);
             report = new Report(options, timeline, injector.injected(), injector.skipped(), out);

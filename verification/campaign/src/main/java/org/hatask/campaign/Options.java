@@ -1,6 +1,5 @@
 package org.hatask.campaign;
 
-import org.hatask.campaign.rig.TaskDatabase;
 import static org.hatask.campaign.Arguments.require;
 
 import java.nio.file.Path;
@@ -10,6 +9,7 @@ import org.hatask.campaign.rig.Election;
 import org.hatask.campaign.rig.Ensemble;
 import org.hatask.campaign.rig.FaultSchedule;
 import org.hatask.campaign.rig.Setup;
+import org.hatask.campaign.rig.TaskDatabase;
 
 /**
  * The command-line options of a campaign.
@@ -23,8 +23,8 @@ import org.hatask.campaign.rig.Setup;
  */
 record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile profile, Path directory, boolean keep) {
 
-    private static final Set<String> NAMES =
-            Set.of("nodes", "minutes", "seconds", "seed", "profile", "election", "ensemble", "database", "mutation", "keep");
+    private static final Set<String> NAMES = Set.of(
+            "nodes", "minutes", "seconds", "seed", "profile", "election", "ensemble", "database", "mutation", "keep");
 
     static final String USAGE = """
             usage: verification/campaign/run [--nodes=2|3|5] [--minutes=3 | --seconds=180] [--seed=<number>] [--profile=all|pauses]
@@ -33,9 +33,13 @@ record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile pr
 
     Options {
         int min = setup.ensemble() == Ensemble.DATABASE ? 2 : 3;
-// More nodes would exceed the default connection limit of PostgreSQL.
-int max = setup.database() == TaskDatabase.POSTGRESQL ? 5 : 9;
-        require(setup.nodes() >= min && setup.nodes() <= max, "--nodes", setup.nodes(), "between " + min + " and " + max);
+        // More nodes would exceed the default connection limit of PostgreSQL.
+        int max = setup.database() == TaskDatabase.POSTGRESQL ? 5 : 9;
+        require(
+                setup.nodes() >= min && setup.nodes() <= max,
+                "--nodes",
+                setup.nodes(),
+                "between " + min + " and " + max);
         require(length.toSeconds() >= 10, "--seconds", length.toSeconds(), "at least 10");
         require(
                 Set.of("none", "no-lease", "no-fence", "no-guard").contains(setup.mutation()),
@@ -53,7 +57,7 @@ int max = setup.database() == TaskDatabase.POSTGRESQL ? 5 : 9;
                         (int) given.number("nodes", 3),
                         given.choice("election", Election.LEADER_LATCH),
                         given.choice("ensemble", Ensemble.EXTERNAL),
-given.choice("database", TaskDatabase.H2),
+                        given.choice("database", TaskDatabase.H2),
                         given.text("mutation", "none")),
                 given.duration(3),
                 seed,
@@ -67,6 +71,7 @@ given.choice("database", TaskDatabase.H2),
         return "--nodes=" + setup.nodes() + " --seconds=" + length.toSeconds() + " --seed=" + seed + " --profile="
                 + Arguments.toOptionValue(profile) + " --election=" + Arguments.toOptionValue(setup.election())
                 + " --ensemble="
-                + Arguments.toOptionValue(setup.ensemble()) + " --database=" + Arguments.toOptionValue(setup.database()) + " --mutation=" + setup.mutation();
+                + Arguments.toOptionValue(setup.ensemble()) + " --database=" + Arguments.toOptionValue(setup.database())
+                + " --mutation=" + setup.mutation();
     }
 }

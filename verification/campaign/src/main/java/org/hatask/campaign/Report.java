@@ -1,6 +1,5 @@
 package org.hatask.campaign;
 
-import org.hatask.campaign.check.LedgerAudit;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -18,6 +17,7 @@ import org.hatask.campaign.check.Checker;
 import org.hatask.campaign.check.Figures;
 import org.hatask.campaign.check.Finding;
 import org.hatask.campaign.check.History;
+import org.hatask.campaign.check.LedgerAudit;
 import org.hatask.campaign.rig.Fault;
 import org.hatask.campaign.rig.Timeline;
 

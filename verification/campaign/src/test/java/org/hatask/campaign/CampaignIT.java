@@ -42,8 +42,8 @@ class CampaignIT {
         List<String> all = new ArrayList<>(List.of(args));
         all.add("--seed=" + System.getProperty("campaign.seed", "97497"));
         Options given = Options.parse(all.toArray(String[]::new));
-        Path directory =
-                RunDirectory.of("run-" + given.seed() + "-of-" + given.setup().nodes() + "-" + given.setup().database());
+        Path directory = RunDirectory.of("run-" + given.seed() + "-of-"
+                + given.setup().nodes() + "-" + given.setup().database());
         Options options =
                 new Options(given.setup(), given.length(), given.seed(), given.profile(), directory, given.keep());
         ByteArrayOutputStream report = new ByteArrayOutputStream();
@@ -65,7 +65,8 @@ class CampaignIT {
     @Test
     @NeedsDatabase(DatabaseKind.MARIADB)
     void theLedgerIsExactInMariaDb() {
-        assertThat(run("--nodes=3", "--seconds=60", "--database=mariadb").findings()).isEmpty();
+        assertThat(run("--nodes=3", "--seconds=60", "--database=mariadb").findings())
+                .isEmpty();
     }
 
     /** These run concurrently, because together they have only as many nodes as the large cluster. */
@@ -82,7 +83,8 @@ class CampaignIT {
         @Execution(ExecutionMode.CONCURRENT)
         @NeedsDatabase(DatabaseKind.POSTGRESQL)
         void twoNodesThatCoordinateByADatabaseKeepThemToo() {
-            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database", "--database=postgresql").findings())
+            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database", "--database=postgresql")
+                            .findings())
                     .isEmpty();
         }
     }

@@ -1,6 +1,5 @@
 package org.hatask.campaign;
 
-import org.hatask.campaign.rig.TaskDatabase;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import org.hatask.campaign.rig.Election;
 import org.hatask.campaign.rig.Ensemble;
 import org.hatask.campaign.rig.FaultSchedule;
 import org.hatask.campaign.rig.Setup;
+import org.hatask.campaign.rig.TaskDatabase;
 import org.junit.jupiter.api.Test;
 
 class OptionsTest {
@@ -22,11 +22,12 @@ class OptionsTest {
             "--profile=pauses",
             "--election=lowest-node-id",
             "--ensemble=embedded",
-"--database=mariadb",
+            "--database=mariadb",
             "--mutation=no-fence"
         });
 
-        assertThat(options.setup()).isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, TaskDatabase.MARIADB, "no-fence"));
+        assertThat(options.setup())
+                .isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, TaskDatabase.MARIADB, "no-fence"));
         assertThat(options.length()).isEqualTo(Duration.ofMinutes(30));
         assertThat(options.seed()).isEqualTo(42);
         assertThat(options.profile()).isEqualTo(FaultSchedule.Profile.PAUSES);

@@ -1,9 +1,5 @@
 package org.hatask.benchmarks.durable;
 
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.transaction.annotation.Transactional;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.hatask.TaskContext;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -14,11 +10,15 @@ import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
+import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.durable.model.TaskStore;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Runs a Spring Boot web application with the starter. Coordination and tasks are in the database, and links are enabled. */
 final class HaTaskApplication implements DurableContender {
@@ -108,7 +108,8 @@ final class HaTaskApplication implements DurableContender {
     public void createTables(DataSource dataSource) {
         // The nodes create the tables of HA Task at startup.
         JdbcTemplate jdbc = new JdbcTemplate(dataSource);
-        jdbc.execute("CREATE TABLE invoice (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, description TEXT NOT NULL)");
+        jdbc.execute(
+                "CREATE TABLE invoice (id BIGINT GENERATED ALWAYS AS IDENTITY PRIMARY KEY, description TEXT NOT NULL)");
         jdbc.execute("CREATE TABLE applied (task_id TEXT PRIMARY KEY)");
     }
 

@@ -7,7 +7,12 @@ import java.util.function.Supplier;
 /** The measured libraries with their option names, in the order of the result tables. */
 enum Product {
     HA_TASK("ha-task", "HA Task", HaTaskApplication::plain, Duration.ofMillis(500), 10_000),
-    TRANSACTIONAL("transactional", "HA Task, @Transactional", HaTaskApplication::transactional, Duration.ofMillis(500), 10_000),
+    TRANSACTIONAL(
+            "transactional",
+            "HA Task, @Transactional",
+            HaTaskApplication::transactional,
+            Duration.ofMillis(500),
+            10_000),
     APPLIED("applied", "HA Task, applied table", HaTaskApplication::withAppliedTable, Duration.ofMillis(500), 10_000),
     DB_SCHEDULER("db-scheduler", "db-scheduler", DbScheduler::new, DbScheduler.POLL_INTERVAL, 10_000),
     JOBRUNR("jobrunr", "JobRunr", JobRunrJobs::new, JobRunrJobs.POLL_INTERVAL, 10_000),

@@ -1,14 +1,14 @@
 package org.hatask.campaign.app;
 
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import org.hatask.campaign.check.LedgerAudit;
 import jakarta.annotation.PreDestroy;
 import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaException;
+import org.hatask.campaign.check.LedgerAudit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.context.event.ApplicationReadyEvent;
 import org.springframework.context.event.EventListener;
@@ -19,10 +19,10 @@ import org.springframework.stereotype.Component;
 class Callers {
 
     private static final int KEYS = 100;
- private static final Logger log = LoggerFactory.getLogger(Callers.class);
+    private static final Logger log = LoggerFactory.getLogger(Callers.class);
 
     private final Tasks tasks;
-private final Ledger ledger;
+    private final Ledger ledger;
     private final EventLog events;
     private final NodeSettings settings;
     private final String node;
@@ -36,7 +36,7 @@ private final Ledger ledger;
 
     Callers(Tasks tasks, Ledger ledger, EventLog events, NodeSettings settings, @Value("${ha.node.id}") String node) {
         this.tasks = tasks;
-this.ledger = ledger;
+        this.ledger = ledger;
         this.events = events;
         this.settings = settings;
         this.node = node;
@@ -47,9 +47,9 @@ this.ledger = ledger;
         Thread pulse = new Thread(this::recordHeartbeats, "heartbeat");
         pulse.setDaemon(true);
         pulse.start();
-Thread accounts = new Thread(this::openAccounts, "accounts");
-accounts.setDaemon(true);
-accounts.start();
+        Thread accounts = new Thread(this::openAccounts, "accounts");
+        accounts.setDaemon(true);
+        accounts.start();
         for (int i = 0; i < settings.callers(); i++) {
             int caller = i;
             Thread thread = new Thread(() -> callLoop(caller), "caller-" + i);

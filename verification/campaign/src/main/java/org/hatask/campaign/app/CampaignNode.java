@@ -1,9 +1,9 @@
 package org.hatask.campaign.app;
 
-import org.springframework.beans.factory.annotation.Qualifier;
-import org.hatask.spi.JdbcFence;
 import com.zaxxer.hikari.HikariDataSource;
 import javax.sql.DataSource;
+import org.hatask.spi.JdbcFence;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
@@ -27,7 +27,8 @@ public class CampaignNode {
     /** Creates the data source of the {@link Register}, which the faults of the task store do not affect. */
     @Bean(defaultCandidate = false)
     HikariDataSource registerDatabase(@Value("${campaign.register-url:jdbc:h2:mem:register}") String url) {
-        HikariDataSource pool = DataSourceBuilder.create().type(HikariDataSource.class).url(url).build();
+        HikariDataSource pool =
+                DataSourceBuilder.create().type(HikariDataSource.class).url(url).build();
         pool.setMaximumPoolSize(8);
         pool.setConnectionTimeout(2000);
         return pool;

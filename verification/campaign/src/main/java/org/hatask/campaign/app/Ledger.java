@@ -40,9 +40,10 @@ class Ledger {
         this.jdbc = jdbc;
         pageTransaction = new TransactionTemplate(transactions);
         postingTransaction = new TransactionTemplate(transactions);
-        postingTransaction.setPropagationBehavior(settings.mutation() == Mutation.NO_GUARD
-                ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
-                : TransactionDefinition.PROPAGATION_MANDATORY);
+        postingTransaction.setPropagationBehavior(
+                settings.mutation() == Mutation.NO_GUARD
+                        ? TransactionDefinition.PROPAGATION_REQUIRES_NEW
+                        : TransactionDefinition.PROPAGATION_MANDATORY);
     }
 
     /** Opens an account and submits its tasks. */
@@ -67,7 +68,11 @@ class Ledger {
         post(account, 1, amount);
     }
 
-    @HaTask(name = "ledger.append", delivery = Delivery.DURABLE, limit = @Limit(ordered = true), retry = @Retry(maxAttempts = ATTEMPTS))
+    @HaTask(
+            name = "ledger.append",
+            delivery = Delivery.DURABLE,
+            limit = @Limit(ordered = true),
+            retry = @Retry(maxAttempts = ATTEMPTS))
     @Transactional
     public void append(@TaskKey String account, int digit) {
         post(account, 10, digit);
@@ -86,7 +91,11 @@ class Ledger {
         }
     }
 
-    @HaTask(name = "ledger.parent", delivery = Delivery.DURABLE, then = "ledger.close", retry = @Retry(maxAttempts = ATTEMPTS))
+    @HaTask(
+            name = "ledger.parent",
+            delivery = Delivery.DURABLE,
+            then = "ledger.close",
+            retry = @Retry(maxAttempts = ATTEMPTS))
     @Transactional
     public void parent(String account) {
         submitAdditions(account);
@@ -96,7 +105,8 @@ class Ledger {
     @HaTask(name = "ledger.close", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS))
     @Transactional
     public void close(BatchResult batch) {
-        String account = (String) batch.parts().findFirst().orElseThrow().arguments().get(0);
+        String account =
+                (String) batch.parts().findFirst().orElseThrow().arguments().get(0);
         post(account, 1, 10_000 * batch.total());
     }
 
@@ -110,7 +120,8 @@ class Ledger {
         postingTransaction.executeWithoutResult(status -> {
             // A node that freezes here has no lock yet, so another attempt can overtake this one.
             work();
-            if (jdbc.update("UPDATE ledger SET balance = balance * ? + ? WHERE name = ?", factor, amount, account) != 1) {
+            if (jdbc.update("UPDATE ledger SET balance = balance * ? + ? WHERE name = ?", factor, amount, account)
+                    != 1) {
                 throw new IllegalStateException("A task runs for account " + account + ", which was never committed.");
             }
             work();
@@ -119,7 +130,8 @@ class Ledger {
 
     /** Gives faults the time to hit an open transaction. Ignores interrupts, so that only the claim can prevent the commit. */
     private static void work() {
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(20, 150)));
+        LockSupport.parkNanos(
+                TimeUnit.MILLISECONDS.toNanos(ThreadLocalRandom.current().nextInt(20, 150)));
         Thread.interrupted();
     }
 }

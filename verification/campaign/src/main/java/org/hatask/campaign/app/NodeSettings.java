@@ -28,7 +28,7 @@ record NodeSettings(
         NO_LEASE,
         /** The register accepts writes of any epoch. */
         NO_FENCE,
-/** The ledger commits each posting in a separate transaction, which the claim of the task does not guard. */
-NO_GUARD
+        /** The ledger commits each posting in a separate transaction, which the claim of the task does not guard. */
+        NO_GUARD
     }
 }

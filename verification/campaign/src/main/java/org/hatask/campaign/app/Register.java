@@ -1,14 +1,14 @@
 package org.hatask.campaign.app;
 
-import org.springframework.jdbc.support.JdbcTransactionManager;
 import javax.sql.DataSource;
-import org.springframework.beans.factory.annotation.Qualifier;
 import org.hatask.StaleEpochException;
 import org.hatask.campaign.app.NodeSettings.Mutation;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.spi.JdbcFence;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.TransactionException;
 import org.springframework.transaction.support.TransactionTemplate;

@@ -1,6 +1,5 @@
 package org.hatask.campaign.check;
 
-import java.util.stream.Stream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import org.hatask.campaign.check.Finding.Rule;
 
 /** Checks a history against the guarantees. Every rule is a pure function of the history. */
@@ -50,7 +50,8 @@ public final class Checker {
     public record CheckResult(List<Finding> findings, Tolerated tolerated) {
 
         public CheckResult with(List<Finding> more) {
-            return new CheckResult(Stream.concat(findings.stream(), more.stream()).toList(), tolerated);
+            return new CheckResult(
+                    Stream.concat(findings.stream(), more.stream()).toList(), tolerated);
         }
     }
 

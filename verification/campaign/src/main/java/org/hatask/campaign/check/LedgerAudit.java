@@ -41,7 +41,8 @@ public record LedgerAudit(Map<String, String> unfinished, List<Account> accounts
         List<String> problems = new ArrayList<>();
         for (Account account : accounts) {
             if (account.balance != account.kind.balance) {
-                problems.add(account.kind + " account " + account.name + " has " + account.balance + " instead of " + account.kind.balance);
+                problems.add(account.kind + " account " + account.name + " has " + account.balance + " instead of "
+                        + account.kind.balance);
             }
         }
         unfinished.forEach((id, state) -> problems.add("task " + id + " is " + state));
@@ -50,6 +51,8 @@ public record LedgerAudit(Map<String, String> unfinished, List<Account> accounts
                 problems.add("no " + kind + " account was opened");
             }
         }
-        return problems.stream().map(problem -> new Finding(Finding.Rule.LEDGER, Long.MAX_VALUE, problem)).toList();
+        return problems.stream()
+                .map(problem -> new Finding(Finding.Rule.LEDGER, Long.MAX_VALUE, problem))
+                .toList();
     }
 }

@@ -1,7 +1,5 @@
 package org.hatask.campaign.rig;
 
-import org.hatask.campaign.check.LedgerAudit;
-import org.hatask.support.jdbc.DatabaseKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -27,7 +25,9 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.campaign.check.History;
+import org.hatask.campaign.check.LedgerAudit;
 import org.hatask.support.Polling;
+import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 
@@ -129,7 +129,7 @@ public final class CampaignCluster implements AutoCloseable {
         network.startMonitoringTargets();
         process("db").start();
         await("the database", this::createTables);
- new LedgerTable(taskStoreUrl).create();
+        new LedgerTable(taskStoreUrl).create();
         servers.values().forEach(StoreServer::start);
         nodes().forEach(name -> process(name).start());
         await("the cluster", () -> healthProblems().isEmpty());
@@ -144,7 +144,8 @@ public final class CampaignCluster implements AutoCloseable {
 
     private void addTaskStore() {
         if (setup.database() != TaskDatabase.H2) {
-            DatabaseProcess server = new DatabaseProcess(DatabaseKind.valueOf(setup.database().name()));
+            DatabaseProcess server =
+                    new DatabaseProcess(DatabaseKind.valueOf(setup.database().name()));
             servers.put(TASK_STORE, server);
             taskStorePort = server.port();
             taskStoreUrl = server.url();
@@ -153,7 +154,8 @@ public final class CampaignCluster implements AutoCloseable {
 
     /** Returns the JDBC URL of the new route. */
     private String addRouteToTaskStore(String node) {
-        ProxiedRoute route = network.addRoute(node, TASK_STORE, Ports.loopback(FreePorts.one()), Ports.loopback(taskStorePort), () -> true);
+        ProxiedRoute route = network.addRoute(
+                node, TASK_STORE, Ports.loopback(FreePorts.one()), Ports.loopback(taskStorePort), () -> true);
         return taskStoreUrl.replace(":" + taskStorePort + "/", ":" + route.port() + "/");
     }
 
@@ -246,8 +248,8 @@ public final class CampaignCluster implements AutoCloseable {
                 "--ha.node.host=" + node,
                 "--ha.security.key=" + KEY,
                 "--ha.jdbc.initialize-schema=always",
-"--spring.datasource.url=" + addRouteToTaskStore(node),
-"--campaign.register-url=" + databaseUrl(),
+                "--spring.datasource.url=" + addRouteToTaskStore(node),
+                "--campaign.register-url=" + databaseUrl(),
                 "--campaign.events=" + directory.resolve("events"),
                 "--campaign.unfenced=" + directory.resolve("unfenced.log"),
                 "--campaign.seed=" + (seed * 10 + number(node)),
@@ -390,7 +392,7 @@ public final class CampaignCluster implements AutoCloseable {
         nodes().forEach(node -> post(node, "/campaign/quiet"));
         Polling.until(Duration.ofSeconds(20), () -> nodes().stream()
                 .allMatch(node -> get(node, "/campaign/open").orElse("0").equals("0")));
- Polling.until(SETTLE_TIMEOUT, this::settleLedger);
+        Polling.until(SETTLE_TIMEOUT, this::settleLedger);
         nodes().forEach(node -> process(node).terminate());
         nodes().forEach(node -> process(node).waitFor(Duration.ofSeconds(20)));
     }
@@ -405,7 +407,8 @@ public final class CampaignCluster implements AutoCloseable {
         LedgerAudit ledger = ledger();
         ledger.unfinished().forEach((id, state) -> {
             if (state.equals("PARKED")) {
-                http.post(nodePorts.get("n1"), "/actuator/ha/durable", "{\"action\": \"retry\", \"id\": \"" + id + "\"}");
+                http.post(
+                        nodePorts.get("n1"), "/actuator/ha/durable", "{\"action\": \"retry\", \"id\": \"" + id + "\"}");
             }
         });
         return ledger.isSettled();

@@ -1,8 +1,8 @@
 package org.hatask.campaign.rig;
 
-import org.hatask.support.jdbc.DatabaseKind;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 
 /** A database server for coordination or for the tasks. The monitor guards the state. */
@@ -21,8 +21,8 @@ final class DatabaseProcess implements StoreServer {
     }
 
     String url() {
- return server.url() + "?user=" + server.user();
- }
+        return server.url() + "?user=" + server.user();
+    }
 
     int port() {
         return server.port();

@@ -136,7 +136,10 @@ public final class FaultInjector implements AutoCloseable {
             case REJECT -> reject(node);
             case FALSE_CRASH -> falseCrash(node);
             case PROMOTE -> promote(node);
-            case TASK_STORE_CUT -> cut(node + " <> task store", network.between(node, CampaignCluster.TASK_STORE).toList());
+            case TASK_STORE_CUT ->
+                cut(
+                        node + " <> task store",
+                        network.between(node, CampaignCluster.TASK_STORE).toList());
             case TASK_STORE_RESET -> resetTaskStoreConnections(node);
         };
     }

@@ -1,8 +1,8 @@
 package org.hatask.campaign.rig;
 
-import java.util.Comparator;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -36,10 +36,14 @@ public final class FaultSchedule {
                 break;
             }
             faults.add(
-                    profile == Profile.ALL ? randomFault(random, at, nodes, servers, kind(random, kinds)) : pause(random, at, nodes));
+                    profile == Profile.ALL
+                            ? randomFault(random, at, nodes, servers, kind(random, kinds))
+                            : pause(random, at, nodes));
         }
         if (profile == Profile.ALL) {
-            for (at = Duration.ofSeconds(5); at.compareTo(length) < 0; at = at.plusMillis(random.nextInt(5_000, 12_000))) {
+            for (at = Duration.ofSeconds(5);
+                    at.compareTo(length) < 0;
+                    at = at.plusMillis(random.nextInt(5_000, 12_000))) {
                 Kind kind = faults.size() % 3 == 0 ? Kind.TASK_STORE_CUT : Kind.TASK_STORE_RESET;
                 faults.add(randomFault(random, at, nodes, servers, kind));
             }

@@ -16,18 +16,24 @@ public final class LedgerTable {
     }
 
     public void create() {
-        jdbc.execute("CREATE TABLE ledger (name VARCHAR(100) PRIMARY KEY, kind VARCHAR(10) NOT NULL, balance BIGINT NOT NULL)");
+        jdbc.execute(
+                "CREATE TABLE ledger (name VARCHAR(100) PRIMARY KEY, kind VARCHAR(10) NOT NULL, balance BIGINT NOT NULL)");
     }
 
     /** Reads the tasks first, so that the balances include the postings of all finished tasks. */
     public LedgerAudit read() {
         Map<String, String> unfinished = new TreeMap<>();
         // The staged children of a lost attempt never run, and may be deleted later.
-        jdbc.query("SELECT id, state FROM ha_task WHERE task LIKE 'ledger.%' AND state NOT IN ('SUCCEEDED', 'STAGED')", row -> {
-            unfinished.put(row.getString(1), row.getString(2));
-        });
-        return new LedgerAudit(unfinished, jdbc.query(
-                "SELECT name, kind, balance FROM ledger ORDER BY name",
-                (row, number) -> new LedgerAudit.Account(row.getString(1), LedgerAudit.Kind.valueOf(row.getString(2)), row.getLong(3))));
+        jdbc.query(
+                "SELECT id, state FROM ha_task WHERE task LIKE 'ledger.%' AND state NOT IN ('SUCCEEDED', 'STAGED')",
+                row -> {
+                    unfinished.put(row.getString(1), row.getString(2));
+                });
+        return new LedgerAudit(
+                unfinished,
+                jdbc.query(
+                        "SELECT name, kind, balance FROM ledger ORDER BY name",
+                        (row, number) -> new LedgerAudit.Account(
+                                row.getString(1), LedgerAudit.Kind.valueOf(row.getString(2)), row.getLong(3))));
     }
 }

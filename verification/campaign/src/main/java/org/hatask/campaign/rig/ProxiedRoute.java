@@ -57,9 +57,9 @@ final class ProxiedRoute implements AutoCloseable {
     }
 
     /** Resets the open connections. */
- void reset() {
- proxy.cut();
- }
+    void reset() {
+        proxy.cut();
+    }
 
     synchronized void admit() {
         rejections--;

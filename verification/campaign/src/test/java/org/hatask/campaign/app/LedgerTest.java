@@ -1,19 +1,19 @@
 package org.hatask.campaign.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import javax.sql.DataSource;
-import org.springframework.beans.factory.annotation.Qualifier;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.hatask.StaleEpochException;
 import java.time.Duration;
+import javax.sql.DataSource;
+import org.hatask.StaleEpochException;
 import org.hatask.campaign.check.LedgerAudit.Kind;
 import org.hatask.campaign.rig.LedgerTable;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
@@ -34,11 +34,13 @@ class LedgerTest {
             ledger.open("account-" + kind, kind);
         }
 
-        await().atMost(Duration.ofSeconds(60)).untilAsserted(() -> assertThat(table.read().findings()).isEmpty());
+        await().atMost(Duration.ofSeconds(60))
+                .untilAsserted(() -> assertThat(table.read().findings()).isEmpty());
     }
 
     @Test
-    void theRegisterPassesItsFenceInItsOwnDatabase(@Autowired Register register, @Qualifier("registerDatabase") DataSource database) {
+    void theRegisterPassesItsFenceInItsOwnDatabase(
+            @Autowired Register register, @Qualifier("registerDatabase") DataSource database) {
         JdbcTemplate jdbc = new JdbcTemplate(database);
         jdbc.update("INSERT INTO ha_fence (name, epoch, passes) VALUES ('register', 2, 0)");
 

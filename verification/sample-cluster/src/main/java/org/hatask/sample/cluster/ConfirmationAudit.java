@@ -21,14 +21,18 @@ import org.hatask.support.Polling;
  * @param repeated the trades that have several confirmations
  * @param tasks the number of tasks in each state
  */
-record ConfirmationAudit(Map<String, String> trades, Map<String, String> confirmed, Set<String> repeated, Map<String, Long> tasks) {
+record ConfirmationAudit(
+        Map<String, String> trades, Map<String, String> confirmed, Set<String> repeated, Map<String, Long> tasks) {
 
     /** Reads the tasks first. If all of them have finished, the tables that are read next contain all their confirmations. */
     static ConfirmationAudit of(Database database) {
         try (Connection connection = database.connect()) {
             Map<String, Long> tasks = tasks(connection, "confirm");
             return new ConfirmationAudit(
-                    references(connection, "trade"), references(connection, "confirmation"), repeated(connection), tasks);
+                    references(connection, "trade"),
+                    references(connection, "confirmation"),
+                    repeated(connection),
+                    tasks);
         } catch (SQLException e) {
             throw new ClusterException("Cannot read the confirmations: " + e.getMessage());
         }

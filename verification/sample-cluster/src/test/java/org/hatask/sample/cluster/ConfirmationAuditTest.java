@@ -1,6 +1,5 @@
 package org.hatask.sample.cluster;
 
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.sql.Connection;
@@ -9,6 +8,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 public class ConfirmationAuditTest {

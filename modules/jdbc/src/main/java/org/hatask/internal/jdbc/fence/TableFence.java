@@ -49,6 +49,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
 
     private static final Logger log = LoggerFactory.getLogger(TableFence.class);
 
+    private final DataSource dataSource;
     private final JdbcTemplate jdbc;
     private final String table;
     private final String defaultName;
@@ -88,6 +89,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
             String defaultName,
             @Nullable LongSupplier standaloneEpoch,
             Duration tick) {
+        this.dataSource = dataSource;
         this.jdbc = new JdbcTemplate(dataSource);
         this.table = schema.prefix() + "fence";
         this.defaultName = requireName(defaultName);
@@ -208,6 +210,8 @@ public final class TableFence implements JdbcFence, InitializingBean {
         // Uses a separate connection, because creating a table would commit a transaction in which this bean is created
         // lazily.
         try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+            // Starts the application's pool, because an in-memory database disappears with its last connection.
+            dataSource.getConnection().close();
             pool.execute(CHECK_TIMEOUT, connection -> {
                 String probe = "SELECT name, epoch, passes {h2 , holder}{mysql , holder} FROM {table}";
                 schema.ensure(connection, List.of(dialectOf(connection.jdbc()).sql(probe)));

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Named.named;
 
+import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -190,6 +191,17 @@ class JdbcFenceTest {
         callWith(new Context(OptionalLong.of(3), true), elsewhere);
         assertThat(jdbc.queryForObject("SELECT epoch FROM ops.my_fence", Long.class))
                 .isEqualTo(3);
+    }
+
+    @Test
+    void anInMemoryDatabaseBehindAnUnusedPoolKeepsTheTable() {
+        try (HikariDataSource pool = new HikariDataSource()) {
+            pool.setJdbcUrl("jdbc:h2:mem:unused");
+            new TableFence(pool, new Schema("ha_", false), "desk", null).afterPropertiesSet();
+
+            assertThat(new JdbcTemplate(pool).queryForList("SELECT name FROM ha_fence"))
+                    .isEmpty();
+        }
     }
 
     @Test
