@@ -2,11 +2,11 @@ package org.hatask;
 
 /** Lists the states of a batch. A batch normally moves from {@link #STAGING} through the next three states to {@link #SUCCEEDED}. */
 public enum BatchState {
-    /** The parent still submits children, or its success is not recorded yet. No child has started. */
+    /** The parent still submits children, or its success is not recorded yet. */
     STAGING,
-    /** The parent has succeeded, and the children are being turned into tasks. The first children already run. */
+    /** The parent has succeeded, and the children are being released. The first children already run. */
     RELEASING,
-    /** All children are tasks, and some have not finished. */
+    /** All children are released, and some have not finished. */
     RUNNING,
     /** All children have finished. The {@code then} task is submitted and has not finished. */
     COMPLETING,
@@ -18,7 +18,7 @@ public enum BatchState {
     FAILED,
     /** The batch or its {@code then} task was cancelled. */
     CANCELLED,
-    /** The parent has failed or was cancelled, or its transaction was rolled back. No child has started. */
+    /** The parent has failed or was cancelled, or its transaction was rolled back. Only committed children start. */
     ABANDONED;
 
     /** Returns whether only a retry can change this state. */

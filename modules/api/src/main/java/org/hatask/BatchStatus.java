@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param then the name of the task that runs after the children
  * @param thenId the id of the latest {@code then} task; null until that task is submitted
  * @param round how often the {@code then} task has been submitted; see {@link BatchResult#round()}
- * @param total the number of children; while the batch is {@link BatchState#STAGING}, those that are stored so far
+ * @param total the number of children; while the batch is {@link BatchState#STAGING}, those that are counted so far
  * @param succeeded the number of children that have succeeded
  * @param failed the number of children that have failed, were parked or cannot be read
  * @param cancelled the number of children that were cancelled

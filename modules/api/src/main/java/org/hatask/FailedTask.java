@@ -2,7 +2,6 @@ package org.hatask;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param attempts the number of attempts that the task or the run has started
  * @param node the id of the node of the last attempt; null if there was none
  * @param scheduledTime the planned time of a scheduled run; null for any other task
+ * @param batchId the id for {@link HaTasks#findBatch} if the failed task is a child or the {@code then} task of a batch; otherwise null.
+ *     The arguments do not contain the {@link BatchResult} of a {@code then} task
  * @param failedAt the time of the failure, by the clock of the task store
  */
 public record FailedTask(
@@ -44,18 +45,8 @@ public record FailedTask(
         int attempts,
         @Nullable String node,
         @Nullable Instant scheduledTime,
+        @Nullable String batchId,
         Instant failedAt) {
-
-    /**
-     * Returns the id for {@link HaTasks#findBatch} if the failed task is a child or the {@code then} task of a batch. The
-     * {@link #arguments()} do not contain the {@link BatchResult} of a {@code then} task.
-     */
-    public Optional<String> batchId() {
-        // BatchIds defines this format, but the API must not depend on the SPI.
-        return id.matches("batch-[0-9a-f]{24}\\.[01t][0-9]{9}")
-                ? Optional.of(id.substring(0, id.indexOf('.')))
-                : Optional.empty();
-    }
 
     /** Classifies a failure. */
     public enum Reason {

@@ -58,10 +58,11 @@ public interface HaTasks {
 
     /**
      * Submits a batch. The durable tasks that {@code submissions} submits on the current thread are the children. They start after
-     * {@code submissions} has returned and, in an open transaction, only if that commits. If {@code submissions} throws, no child starts.
+     * {@code submissions} has returned and, in an open transaction, only if that commits. If {@code submissions} throws, only the
+     * children of committed transactions start, and {@code then} does not run.
      *
      * <p>To use several threads, let them call {@link #prepare}, and pass the results to {@link #submitAll} on the current thread. A
-     * submission in a parallel stream throws {@link IllegalStateException}. Each call creates a new batch, so a task that may run again
+     * task that another thread submits is not a child, and starts at once. Each call creates a new batch, so a task that may run again
      * should declare {@link HaTask#then()} instead.
      *
      * <p>A child cannot have an idempotency key, and its result cannot be awaited inside {@code submissions}. Its delay and its time to
@@ -72,7 +73,7 @@ public interface HaTasks {
      *
      * @param then the name of the durable task that runs when all children have finished; its parameter is a {@link BatchResult}
      * @return the id of the batch
-     * @throws IllegalArgumentException if this node has no such task, or the task store does not support batches
+     * @throws IllegalArgumentException if this node has no such task
      * @throws IllegalStateException if the current thread already submits the children of a batch
      */
     String batch(String then, Runnable submissions);
@@ -80,7 +81,7 @@ public interface HaTasks {
     /**
      * Returns a batch, or an empty value if the batch does not exist yet or was deleted after its retention period.
      *
-     * @param id the id of the batch, or of the durable task that is its parent
+     * @param id the id of the batch, which is also the id of its parent
      */
     Optional<BatchStatus> findBatch(String id);
 

@@ -226,7 +226,7 @@ class BatchFaultsTest {
         cluster.kill("n1");
 
         String child = batch.children().get(0);
-        eventually(() -> other.find(child).isPresent() && other.cancel(child));
+        eventually(() -> other.find(child).orElseThrow().state() != TaskState.STAGED && other.cancel(child));
         eventually(() -> other.findBatch(batch.id()).orElseThrow().state() == BatchState.COMPLETING);
         cluster.restart("n1");
 

@@ -81,7 +81,7 @@ class BatchJobs {
                 .toList();
     }
 
-    /** Submits parts that are so large that two of them fill a chunk. */
+    /** Submits parts that are so large that two of them fill the buffer of their parent. */
     static List<String> submitLargeParts(HaTasks tasks, int... numbers) {
         return IntStream.of(numbers)
                 .mapToObj(number ->
@@ -146,9 +146,6 @@ class BatchJobs {
     public void collect(BatchResult batch) throws Exception {
         script.run(tasks.getObject(), TaskContext.current());
     }
-
-    @HaTask(name = "lookup")
-    public void lookup() {}
 
     @HaTask(name = "group", delivery = DURABLE, then = "sum")
     public void group(int first, int second) {

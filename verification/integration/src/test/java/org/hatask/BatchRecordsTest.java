@@ -6,30 +6,24 @@ import static org.hatask.BatchJobs.STARTED;
 import static org.hatask.BatchesTest.eventually;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transitions;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.BatchRecord;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 
 /** Tests batches whose stored records are changed behind the engine. */
@@ -58,31 +52,19 @@ class BatchRecordsTest {
     }
 
     @Test
-    void aDeletedChildCountsAsFailedAndAMissingChunkIsReported(HaTestCluster cluster) {
+    void aDeletedChildCountsAsFailed(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
-        String id = tasks.batch("close", () -> {
-            for (int i = 0; i < 2; i++) {
-                tasks.prepare("part", i, "").startAfter(Duration.ofDays(1)).submit();
-            }
+
+        tasks.batch("close", () -> {
+            String child = BatchJobs.submitLargeParts(tasks, 1, 2, 3).get(0);
+            assertThat(jdbc(cluster).update("DELETE FROM ha_task WHERE id = ?", child))
+                    .isOne();
         });
-        eventually(() -> tasks.find(BatchIds.child(id, 0)).isPresent() && tasks.cancel(BatchIds.child(id, 0)));
-        tamper(id, change -> change.withDeletedTasks(List.of(BatchIds.child(id, 0))));
-        tasks.cancel(BatchIds.child(id, 1));
 
         eventually(() -> !CLOSED.isEmpty());
         assertThat(CLOSED.get(0).batch())
-                .extracting(BatchResult::failed, BatchResult::cancelled)
-                .containsExactly(1L, 1L);
-
-        String broken = tasks.batch("close", () -> {
-            String child = tasks.submit("part", 1, "x".repeat(300_000)).id();
-            BatchJobs.submitParts(tasks, 2);
-            tamper(BatchIds.batchOf(child).orElseThrow(), change -> change.withDeletedChunks(Set.of(0)));
-        });
-        eventually(() ->
-                String.valueOf(tasks.findBatch(broken).orElseThrow().problem()).contains("Chunk 0"));
-        cluster.node("n1").bean(TaskManager.class).batches().cancel(broken);
-        eventually(() -> tasks.findBatch(broken).orElseThrow().state() == BatchState.CANCELLED);
+                .extracting(BatchResult::failed, BatchResult::succeeded)
+                .containsExactly(1L, 2L);
     }
 
     @Proof
@@ -90,12 +72,10 @@ class BatchRecordsTest {
     void aCorruptBatchIsReportedInTheStatus(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         TaskManager manager = cluster.node("n1").bean(TaskManager.class);
-        Instant now = store.now();
-        String id = BatchIds.PREFIX + "0".repeat(24);
+        String id = tasks.batch("close", () -> BatchJobs.submitDelayedPart(tasks, 1));
 
-        store.submitBatch(new BatchRecord(id, 0, BatchState.RUNNING, null, now, now, "not JSON"));
+        jdbc(cluster).update("UPDATE ha_batch SET sweep = 'x', version = version + 1");
 
-        eventually(() -> store.findBatches(List.of(id)).get(0).state() == BatchState.FAILED);
         assertThat(tasks.findBatch(id).orElseThrow().problem()).contains("corrupt");
         eventually(() -> Stream.ofNullable(manager.status())
                 .flatMap(status -> status.stuckBatches().stream())
@@ -111,14 +91,11 @@ class BatchRecordsTest {
         eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.RUNNING);
 
         // The batch is not due, so no sweep cancels the child.
-        tamper(
-                id,
-                change -> BatchChange.of(inState(
-                        change.batch(), BatchState.CANCELLING, change.batch().owner())));
+        setState(id, BatchState.CANCELLING);
+
         cluster.moveClock(Duration.ofMinutes(5));
 
-        eventually(
-                () -> store.find(List.of(BatchIds.child(id, 0))).get(0).state().isFinal());
+        eventually(() -> store.batches().children(id, 0, 1).get(0).state().isFinal());
         assertThat(STARTED).isEmpty();
         eventually(() -> tasks.findBatch(id).orElseThrow().state() == BatchState.CANCELLED);
     }
@@ -126,10 +103,8 @@ class BatchRecordsTest {
     @Test
     void aScheduledParentThatIsRetriedAtOnceDoesNotWaitForItsOwnBatch(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
-        CompletableFuture<BatchRecord> staging = new CompletableFuture<>();
         BatchJobs.script = (own, context) -> {
             context.saveCheckpoint("saved");
-            staging.complete(store.listBatches(Set.of(), null, 1).get(0));
             throw new IllegalStateException("every attempt");
         };
         String template =
@@ -150,30 +125,28 @@ class BatchRecordsTest {
         eventually(() -> tasks.findBatch("run")
                 .filter(batch -> batch.state() == BatchState.ABANDONED)
                 .isPresent());
-        assertThat(staging.join().owner()).isNotNull();
+        assertThat(store.batches().find("run").orElseThrow().parent.scheduleId())
+                .isNotNull();
 
         BatchJobs.script = (own, context) -> BatchJobs.submitParts(own, 1);
-        TaskRecord retried = Transitions.retry(store.find(List.of("run")).get(0), store.now());
-        tamper(staging.join().id(), change -> BatchChange.of(inState(
-                        change.batch(), BatchState.STAGING, staging.join().owner()))
-                .withReplaced(List.of(retried)));
+        StoreInternals.changeBatch(store, "run", batch -> {
+            batch.state = BatchState.STAGING;
+            batch.endedAt = null;
+            batch.changedTasks.add("run");
+            batch.taskRule = task -> Transitions.retry(task, store.now());
+        });
 
         eventually(() -> CLOSED.size() == 1);
     }
 
-    private static BatchRecord inState(BatchRecord batch, BatchState state, @Nullable String owner) {
-        return new BatchRecord(
-                batch.id(),
-                batch.version(),
-                state,
-                owner,
-                batch.createdAt(),
-                store.now().plus(Duration.ofDays(1)),
-                batch.details());
+    private static JdbcTemplate jdbc(HaTestCluster cluster) {
+        return new JdbcTemplate(cluster.node("n1").bean(DataSource.class));
     }
 
-    private static void tamper(String batch, UnaryOperator<BatchChange> change) {
-        eventually(() -> store.changeBatch(
-                change.apply(BatchChange.of(store.findBatches(List.of(batch)).get(0)))));
+    private static void setState(String id, BatchState state) {
+        StoreInternals.changeBatch(store, id, batch -> {
+            batch.state = state;
+            batch.checkAt = store.now().plus(Duration.ofDays(1));
+        });
     }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -136,18 +137,18 @@ class BatchesEndpointTest {
 
     @Test
     @Proof
-    void aBatchWhoseChildrenAreLostIsReportedUntilItIsCancelled() throws Exception {
+    void aBatchWhoseThenTaskIsLostIsReportedUntilItIsCancelled() throws Exception {
         HaTasks tasks = nodes.bean("n1", HaTasks.class);
-        String id = tasks.batch("books.close", () -> {
-            // The last submission stores the earlier ones as a chunk.
-            IntStream.range(0, 501).forEach(shard -> tasks.submit("books.settle", "a"));
-            StoreInternals.loseStagedChildren(nodes.node("n1"));
-        });
+        List<DurableTask> children = new ArrayList<>();
+        String id = tasks.batch("books.close", () -> children.add(tasks.submit("books.settle", "endless")));
+        awaitState(id, "RUNNING");
+        StoreInternals.loseThenTask(nodes.node("n1"), id);
+        tasks.cancel(children.get(0).id());
 
         await().atMost(Duration.ofMinutes(1))
                 .untilAsserted(() -> assertThat(endpoint.get("/status").toString())
-                        .contains("DEGRADED", "Batch " + id + " cannot advance: Chunk 0", "batch-stuck"));
-        assertThat(batch(id).get("problem").asText()).contains("Chunk 0");
+                        .contains("DEGRADED", "Batch " + id + " cannot advance: Task", "batch-stuck"));
+        assertThat(batch(id).get("problem").asText()).contains("is missing");
 
         endpoint.post("/batches", command("cancel", id), 200);
 

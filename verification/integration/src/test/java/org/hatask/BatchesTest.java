@@ -27,9 +27,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests batches on two nodes with default settings. */
 @TasksInH2
@@ -37,7 +34,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
         nodes = 2,
         classes = {EngineAlone.Application.class, BatchJobs.class, BatchJobs.Added.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@ExtendWith(OutputCaptureExtension.class)
 @Timeout(300)
 class BatchesTest {
 
@@ -167,14 +163,10 @@ class BatchesTest {
     }
 
     @Test
-    void submissionsThatEscapeTheBatchAreReported(CapturedOutput output) {
+    void aTaskThatAThreadWithoutTheContextSubmitsIsNoChild() {
         assertThat(awaitState(batchOf(tasks.submit("escaping", 7)), BatchState.SUCCEEDED)
                         .total())
                 .isZero();
-        awaitState(tasks.batch("close", cluster.node("n1").bean(BatchJobs.class)::lookup), BatchState.SUCCEEDED);
-
-        assertThat(output)
-                .contains("probably by the running task escaping", "The direct task lookup is called while batch");
         eventually(() -> STARTED.contains(7));
     }
 
@@ -193,7 +185,7 @@ class BatchesTest {
     }
 
     @Test
-    void threadsWithoutContextAreReportedAndNeverAdopted(CapturedOutput output) {
+    void threadsWithoutContextAreNeverAdopted() {
         String id = tasks.batch("close", () -> {
             CompletableFuture.runAsync(() -> submitParts(tasks, 9), work -> new Thread(work).start())
                     .join();
@@ -204,16 +196,11 @@ class BatchesTest {
         });
 
         assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(2);
-        assertThat(output).contains("probably by a call of HaTasks.batch in org.hatask.BatchesTest");
         eventually(() -> STARTED.contains(9));
     }
 
     @Test
-    void threadsOfAParallelStreamFailTheBatchUnlessTheyHaveTheContext() {
-        assertThatThrownBy(() ->
-                        tasks.batch("close", () -> IntStream.of(1).parallel().forEach(i -> submitParts(tasks, i))))
-                .hasMessageContaining("parallel stream");
-
+    void threadsOfAParallelStreamSubmitChildrenIfTheyHaveTheContext() {
         assertThat(run((own, context) -> IntStream.of(1, 2).parallel().forEach(i -> new FutureTask<>(
                                 () -> TaskContext.callWith(context, () -> own.submit("part", i, "")))
                         .run())))

@@ -101,4 +101,67 @@ class PostgreSqlBatchesTest extends BatchesTest {
         awaitState(committed, BatchState.SUCCEEDED);
         assertThat(STARTED).containsExactly(1);
     }
+
+    @Test
+    void aRetriedParentKeepsItsCommittedChildrenOnAnyDataSource() {
+        TransactionTemplate own = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        own.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+        TransactionTemplate foreign = new TransactionTemplate(new JdbcTransactionManager(database.dataSource("")));
+
+        List<Integer> results = run((parent, context) -> {
+            if (context.attempt() == 1) {
+                own.executeWithoutResult(status -> submitParts(parent, 1));
+                submitLargeParts(parent, 91, 92, 93);
+                foreign.executeWithoutResult(status -> submitParts(parent, 2));
+                throw new IllegalStateException("first attempt");
+            }
+            foreign.executeWithoutResult(status -> {
+                submitLargeParts(parent, 94, 95, 96);
+                status.setRollbackOnly();
+            });
+            own.executeWithoutResult(status -> {
+                submitParts(parent, 3);
+                context.saveCheckpoint("changes the row of the batch");
+                submitParts(parent, 4);
+            });
+        });
+
+        assertThat(results).containsExactly(1, 2, 3, 4);
+        assertThat(CLOSED.get(0).batch().total()).isEqualTo(4);
+    }
+
+    @Test
+    void theCommittedChildrenOfAFailedParentRunAndCountAfterItsRetry() {
+        BatchJobs.script = (own, context) -> {
+            transaction(TransactionDefinition.PROPAGATION_REQUIRED)
+                    .executeWithoutResult(status -> submitParts(own, context.attempt()));
+            submitLargeParts(own, 91, 92, 93);
+            throw new IllegalStateException("every attempt");
+        };
+        String id = tasks.submit("parent").id();
+        eventually(() -> awaitState(id, BatchState.ABANDONED).succeeded() == 2);
+        assertThat(CLOSED).isEmpty();
+
+        BatchJobs.script = (own, context) -> submitParts(own, 3);
+        operator.retry(id);
+
+        assertThat(awaitState(id, BatchState.SUCCEEDED).total()).isEqualTo(3);
+        assertThat(STARTED).containsExactlyInAnyOrder(1, 2, 3);
+    }
+
+    @Test
+    void aCancelledParentCommitsNoMoreChildrenAndItsEarlierOnesAreCancelled() {
+        TransactionTemplate transaction = transaction(TransactionDefinition.PROPAGATION_REQUIRED);
+        BatchJobs.script = (own, context) -> {
+            transaction.executeWithoutResult(status -> submitParts(own, 1));
+            transaction.executeWithoutResult(status -> {
+                submitParts(own, 2);
+                own.cancel(context.taskId());
+            });
+        };
+
+        assertThat(awaitState(tasks.submit("parent").id(), BatchState.CANCELLED).cancelled())
+                .isOne();
+        assertThat(STARTED).isEmpty();
+    }
 }

@@ -6,12 +6,12 @@ import java.lang.StackWalker.StackFrame;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hatask.FlakyDatabase.Operation;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.model.BatchChange;
+import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.Encryption;
@@ -55,12 +55,17 @@ final class StoreInternals {
         survivor.getBean(TaskStore.class).releaseNode(lost.incarnation(), /* hasDied= */ true);
     }
 
-    /** Deletes the first stored children of the only batch that is staging. */
-    static void loseStagedChildren(ApplicationContext node) {
-        TaskStore store = node.getBean(TaskStore.class);
-        await().until(() -> store.changeBatch(BatchChange.of(
-                        store.listBatches(Set.of(BatchState.STAGING), null, 1).get(0))
-                .withDeletedChunks(Set.of(0))));
+    /** Deletes the staged {@code then} task of a batch. */
+    static void loseThenTask(ApplicationContext node, String batchId) {
+        changeBatch(node.getBean(TaskStore.class), batchId, batch -> batch.deletedStagedTasks.add(batch.thenId));
+    }
+
+    static void changeBatch(TaskStore store, String id, Consumer<Batch> change) {
+        await().until(() -> {
+            Batch batch = store.batches().find(id).orElseThrow();
+            change.accept(batch);
+            return store.batches().write(batch);
+        });
     }
 
     /**
@@ -74,6 +79,7 @@ final class StoreInternals {
         }
         return frames.stream()
                 .filter(frame -> frame.getClassName().equals(JdbcTaskStore.class.getName())
+                        || frame.getClassName().endsWith(".BatchTable")
                         || frame.getClassName().endsWith(".ScheduleTable"))
                 .reduce((inner, outer) -> outer)
                 .map(frame -> operationOf(frame.getMethodName()));
@@ -83,7 +89,7 @@ final class StoreInternals {
         return switch (storeMethod) {
             case "claim" -> Operation.CLAIM;
             case "change", "succeed" -> Operation.CHANGE_TASK;
-            case "changeBatch" -> Operation.CHANGE_BATCH;
+            case "write" -> Operation.CHANGE_BATCH;
             case "renew" -> Operation.RENEW_LEASE;
             case "summaries" -> Operation.POLL_RESULTS;
             case "outdated" -> Operation.EXPIRE_TASKS;

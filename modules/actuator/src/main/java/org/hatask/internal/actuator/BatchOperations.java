@@ -12,7 +12,6 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
@@ -20,7 +19,6 @@ import org.hatask.internal.actuator.StoreRequests.RequestException;
 import org.hatask.internal.durable.TaskFilter;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskPage;
-import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -99,7 +97,8 @@ final class BatchOperations {
         return new BatchDetail(
                 report(batch),
                 page.tasks().stream()
-                        .filter(task -> BatchIds.batchOf(task.id()).equals(Optional.of(batch.id())))
+                        .filter(task ->
+                                task.batch() != null && task.batch().batchId().equals(batch.id()))
                         .map(task -> DurableTaskInfo.of(task, manager))
                         .toList(),
                 Objects.toString(page.next(), null));

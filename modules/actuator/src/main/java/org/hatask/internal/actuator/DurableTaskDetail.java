@@ -8,7 +8,6 @@ import org.hatask.TaskState;
 import org.hatask.internal.durable.StackTraceText;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskRuns;
-import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -46,8 +45,8 @@ public record DurableTaskDetail(
                 task.state() != TaskState.SUCCEEDED && manager.journal().hasCheckpoint(task.id()),
                 task.attempts(),
                 StackTraceText.of(task.failure()),
-                BatchIds.batchOf(task.id()).orElse(null),
-                manager.batches().findByParent(task.id()).map(BatchStatus::id).orElse(null),
+                task.batch() == null ? null : task.batch().batchId(),
+                manager.batches().find(task.id()).map(BatchStatus::id).orElse(null),
                 task.schedule() == null ? null : task.schedule().scheduleId(),
                 TaskRuns.scheduledTime(task).orElse(null));
     }

@@ -16,7 +16,4 @@ public interface DurableCalls {
      */
     @Nullable
     Object call(TaskDefinition task, @Nullable Object[] arguments);
-
-    /** Reports a direct call that the parent of a batch makes. */
-    void beforeDirectCall(TaskDefinition task);
 }

@@ -156,7 +156,6 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task.isDurable()) {
             return services.durable().call(task, arguments(task, invocation));
         }
-        services.durable().beforeDirectCall(task);
         Object result = null;
         boolean returned = false;
         try {

@@ -12,11 +12,7 @@ public interface Children {
     /** Creates the collector of an attempt, on the thread that is about to call the task's method. */
     interface Factory {
 
-        /**
-         * @param journal null if the task is not durable
-         * @return null if the attempt forms no batch
-         */
-        @Nullable
+        /** @param journal null if the task is not durable */
         Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal);
     }
 
@@ -24,6 +20,9 @@ public interface Children {
     static @Nullable Children current() {
         return TaskContext.find().orElse(null) instanceof RunningAttempt attempt ? attempt.children() : null;
     }
+
+    /** Stores the children so far, and returns the number to store with the checkpoint that covers them. Blocks. */
+    int flush();
 
     /** Stores all children after the method has succeeded. Blocks. If this method throws, the attempt has not succeeded. */
     void seal();

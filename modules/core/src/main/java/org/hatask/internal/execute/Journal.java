@@ -50,6 +50,11 @@ public interface Journal {
         return null;
     }
 
+    /** Returns the result of {@link Children#flush} that is stored with the checkpoint, or 0. */
+    default int checkpointChildren() {
+        return 0;
+    }
+
     /** Implements {@link org.hatask.TaskContext#progress}. */
     void progress(String text);
 

@@ -47,12 +47,9 @@ final class MethodCaller {
     private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
 
     private volatile Children.Factory childrenFactory = (task, attempt, journal) -> {
-        if (task.then() != null) {
-            throw new HaException(
-                    "Task " + task + " was not executed, because it has a then task and durable tasks have not started"
-                            + " on this node. Call the task after the application has started.");
-        }
-        return null;
+        throw new HaException(
+                "Task " + task + " was not executed, because it has a then task and durable tasks have not started"
+                        + " on this node. Call the task after the application has started.");
     };
 
     MethodCaller(

@@ -170,7 +170,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Starts to collect the submitted tasks, if this attempt is the parent of a batch. */
     void openChildren(Children.Factory factory) {
-        children = factory.open(attempt.task(), this, journal);
+        // A version without `then` still continues the batch of an earlier attempt, or its children would be lost.
+        if (attempt.task().then() != null || journal != null && journal.checkpointChildren() > 0) {
+            children = factory.open(attempt.task(), this, journal);
+        }
     }
 
     @Nullable

@@ -20,6 +20,7 @@ import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
@@ -34,7 +35,7 @@ import org.springframework.util.function.SingletonSupplier;
  * <p>Progress is a text for operators. A checkpoint is a value from which a later attempt continues. The task sets both through its
  * {@code TaskContext}.
  */
-final class AttemptJournal implements Journal {
+public final class AttemptJournal implements Journal {
 
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
     private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
@@ -49,7 +50,7 @@ final class AttemptJournal implements Journal {
     private final ArgumentCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private final Optional<Instant> scheduledTime;
-    private volatile @Nullable BatchStaging staging;
+    private volatile @Nullable Children staging;
     private volatile @Nullable String traceId;
 
     /** The open transactions on the store's data source, by their identity. */
@@ -77,12 +78,12 @@ final class AttemptJournal implements Journal {
         this.scheduledTime = TaskRuns.scheduledTime(claimed.record());
     }
 
-    TaskRecord record() {
+    public TaskRecord record() {
         return claimed.record();
     }
 
     /** Makes each checkpoint include the children that were submitted before it. */
-    void stageWith(BatchStaging children) {
+    public void stageWith(Children children) {
         staging = children;
     }
 
@@ -199,8 +200,8 @@ final class AttemptJournal implements Journal {
                 .or(() -> JournalWriter.retryDuringOutage(stored));
     }
 
-    /** Returns how many children were submitted before the latest checkpoint. */
-    int checkpointChildren() {
+    @Override
+    public int checkpointChildren() {
         return latestCheckpoint().map(Entry::children).orElse(0);
     }
 
@@ -211,8 +212,7 @@ final class AttemptJournal implements Journal {
             return Optional.empty();
         }
         try {
-            return Optional.of(codec.readCheckpoint(
-                    claimed.task(), RecordedCall.parse(json).arguments().getBytes(StandardCharsets.UTF_8), type));
+            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
             throw new HaException(String.valueOf(e.getMessage()), e);
         }
@@ -243,12 +243,9 @@ final class AttemptJournal implements Journal {
                     "Task " + claimed + " was interrupted and has already saved its last checkpoint. Stop the attempt.",
                     new InterruptedException());
         }
-        BatchStaging children = staging;
+        Children children = staging;
         Entry checkpoint = new Entry(
-                claimed.record(),
-                JournalStore.Kind.CHECKPOINT,
-                children == null ? json : children.withPosition(json),
-                0);
+                claimed.record(), JournalStore.Kind.CHECKPOINT, json, children == null ? 0 : children.flush());
         AttemptCommit commit = joinTransaction();
         if (commit != null) {
             commit.saveCheckpoint(checkpoint);

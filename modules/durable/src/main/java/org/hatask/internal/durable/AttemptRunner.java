@@ -258,7 +258,7 @@ final class AttemptRunner {
     }
 
     private @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
-        if (Batches.isThenTask(record)) {
+        if (record.isThenTask()) {
             return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(task, json)};
         }
         return record.failureOf() != null

@@ -14,13 +14,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.ScheduleRuntime;
 import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.Signal;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -63,7 +66,6 @@ final class DurableRuntime {
     private final ScheduledExecutorService housekeeping;
     private final ActivityRecorder activity;
     private final LongRunDetector longRuns;
-    private final StuckBatchMonitor stuckBatches;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, TaskManager.DurableDependencies dependencies, WorkerSettings settings) {
@@ -82,9 +84,21 @@ final class DurableRuntime {
                 dependencies.events());
         schedules = new ScheduleRuntime(
                 store, reservedStore, dependencies.coordination(), node, newScheduler(1), storeMonitor);
-        batches = new Batches(store, dependencies, settings.retention(), this::announce, newScheduler(1), storeMonitor);
+        batches = new Batches(
+                store,
+                reservedStore,
+                dependencies,
+                settings.retention(),
+                manager::nextId,
+                this::announce,
+                newScheduler(1),
+                storeMonitor);
+        Predicate<TaskRecord> hasBatch = task -> task.batch() != null
+                || registry.find(task.task()).map(TaskDefinition::then).isPresent();
         Consumer<TaskRecord> onWritten = task -> {
-            batches.onChanged(task);
+            if (hasBatch.test(task)) {
+                batches.onChanged(task);
+            }
             onResult(task);
         };
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
@@ -94,7 +108,6 @@ final class DurableRuntime {
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         Successors successors = new Successors(reservedStore);
-        CancellingBatches cancelling = new CancellingBatches(reservedStore, System::nanoTime);
         worker = new TaskWorker(
                 reservedStore,
                 reservedWriter,
@@ -104,11 +117,11 @@ final class DurableRuntime {
                 limits,
                 this::awaitsResult,
                 task -> {
-                    if (cancelling.contains(task.id()) || successors.isReplaced(task)) {
+                    if (successors.isReplaced(task)) {
                         return record -> Transitions.skipRun(record, store.now());
                     }
                     successors.cancelPredecessor(task);
-                    return Optional.ofNullable(batches.replacementStep(task))
+                    return Optional.ofNullable(hasBatch.test(task) ? batches.replacementStep(task) : null)
                             .orElseGet(() -> schedules.replacementStep(task));
                 },
                 batches::readResult,
@@ -126,7 +139,7 @@ final class DurableRuntime {
                 worker::wake,
                 limits::countsRunningTasks);
         backlog = new BacklogMonitor(store, cluster, dependencies.mastership(), activity);
-        stuckBatches = new StuckBatchMonitor(batches);
+
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
         awaited = new AwaitedTasks(store, dependencies);
 
@@ -143,7 +156,7 @@ final class DurableRuntime {
         new PeriodicJob("poll awaited results", results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
         new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);
-        new PeriodicJob("find stuck batches", stuckBatches::refresh, polling, storeMonitor)
+        new PeriodicJob("find stuck batches", batches::refreshStuck, polling, storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
@@ -230,7 +243,7 @@ final class DurableRuntime {
                 longRuns.longRuns(),
                 failures,
                 halted,
-                stuckBatches.stuck(),
+                batches.stuck(),
                 backlog.withoutKey(),
                 storeMonitor.cleanupBlocker());
     }

@@ -32,6 +32,8 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.dispatch.DurableCalls;
 import org.hatask.internal.dispatch.SubmissionCheck;
+import org.hatask.internal.durable.batch.BatchStaging;
+import org.hatask.internal.durable.batch.StoredBatchResult;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -335,8 +337,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             List<PreparedSubmission> submissions,
             Consumer<List<TaskRecord>> stored,
             Consumer<RuntimeException> notStored) {
-        manager.batchesIfRunning()
-                .ifPresent(batches -> batches.parents().checkSubmissionWithoutBatch(submissions.get(0).task));
+
         List<String> ids =
                 submissions.stream().map(submission -> manager.nextId()).toList();
         String changeDescription = IntStream.range(0, Math.min(ids.size(), MAX_LISTED_TASKS))
@@ -443,7 +444,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + "' is not a durable task of this node"
                     + " with one parameter of type BatchResult or none. Durable tasks are " + durableNames() + ".");
         }
-        return manager.batches().parents().submit(manager.nextId(), then, submissions);
+        return manager.batches().parents().submit(then, submissions);
     }
 
     /** Returns the staging that receives the submissions of the current thread, or null. */
@@ -454,18 +455,18 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     private List<TaskRecord> stage(BatchStaging staging, List<PreparedSubmission> submissions) {
-        BatchParents.rejectParallelStream(staging);
+
         TaskStore store = manager.store();
         Instant now = store.now();
         return staging.add(submissions.stream()
-                .<Function<String, TaskRecord>>map(submission -> id -> {
+                .map(submission -> {
                     if (submission.key != null) {
                         throw new IllegalArgumentException(
                                 "Task '" + submission.task + "' is not submitted, because a child of a batch"
                                         + " cannot have an idempotency key. The batch already releases its children only once. Remove the key,"
                                         + " or let a child submit this task.");
                     }
-                    TaskRecord child = submission.toRecord(id, now);
+                    TaskRecord child = submission.toRecord(manager.nextId(), now);
                     requireFit(store, child);
                     return child;
                 })
@@ -480,15 +481,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
-    public void beforeDirectCall(TaskDefinition task) {
-        manager.batchesIfRunning().ifPresent(batches -> batches.parents().checkDirectCall(task));
-    }
-
-    @Override
     public Optional<BatchStatus> findBatch(String id) {
         requireArgument(id, "id of the batch");
-        Batches batches = manager.batches();
-        return batches.find(id).or(() -> batches.findByParent(id));
+        return manager.batches().find(id);
     }
 
     @Override
@@ -522,8 +517,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type) {
         requireArgument(taskId, "id of the task");
         requireArgument(type, "type of the result");
-        BatchStaging staging = staging();
-        if (staging != null && taskId.startsWith(staging.id())) {
+        if (staging() != null && manager.explainUnreleased(taskId).isPresent()) {
             return resultOfUnreleasedChild(taskId);
         }
         CompletableFuture<@Nullable T> result = new CompletableFuture<>();

@@ -82,6 +82,7 @@ record FailureHandlers(
                 attempts,
                 attempts == 0 ? null : failed.lastNode(),
                 TaskRuns.scheduledTime(run).orElse(null),
+                run.batch() == null ? null : run.batch().batchId(),
                 Objects.requireNonNull(failed.failedAt()));
     }
 

@@ -33,6 +33,7 @@ record FailureSnapshot(
         int attempts,
         @Nullable String node,
         @Nullable Instant scheduledTime,
+        @Nullable String batchId,
         Instant failedAt) {
 
     private static final Logger log = LoggerFactory.getLogger(FailureSnapshot.class);
@@ -55,6 +56,7 @@ record FailureSnapshot(
                 attempts,
                 node,
                 scheduledTime,
+                batchId,
                 failedAt);
     }
 
@@ -89,6 +91,7 @@ record FailureSnapshot(
                 attempts,
                 node,
                 scheduledTime,
+                batchId,
                 failedAt);
     }
 

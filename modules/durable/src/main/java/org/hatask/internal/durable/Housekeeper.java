@@ -48,9 +48,7 @@ final class Housekeeper {
                 new MaintenanceJob(Duration.ZERO, this::failExpired),
                 new MaintenanceJob(
                         Duration.ofMinutes(1),
-                        () -> store.prune(
-                                        Batches.limitPruning(store, store.now().minus(retention)), PRUNED_PER_ROUND)
-                                == PRUNED_PER_ROUND),
+                        () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
                 new MaintenanceJob(Duration.ofMinutes(1), store::runMaintenance),
                 new MaintenanceJob(Duration.ZERO, store::checkKeys));
     }

@@ -74,7 +74,7 @@ public record OnFailure(@Nullable Handler handler, boolean skipsDefault) {
     }
 
     /** Returns {@link #skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */
-    static boolean currentTaskSkipsDefault() {
+    public static boolean currentTaskSkipsDefault() {
         return Journal.current() instanceof AttemptJournal journal
                 && skipsDefault(journal.record().onFailure());
     }

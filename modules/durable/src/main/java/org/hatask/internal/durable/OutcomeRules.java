@@ -126,7 +126,7 @@ final class OutcomeRules {
 
     /** Returns whether a {@code then} task could not read the result of a task that this node lacks and another member has. */
     private boolean needsAnotherNode(TaskRecord record, Outcome.Failed failed) {
-        return Batches.isThenTask(record)
+        return record.isThenTask()
                 && TaskRuns.rerunsOnNodeLoss(record)
                 && failed.error() instanceof TaskResultException unreadable
                 && registry.find(unreadable.taskName()).isEmpty()

@@ -9,9 +9,9 @@ import org.hatask.internal.durable.model.TaskRecord;
  * @param context the propagated context of the caller as one line; empty if there is none
  * @param arguments the serialized arguments, which never start with {@code #}
  */
-record RecordedCall(String context, String arguments) {
+public record RecordedCall(String context, String arguments) {
 
-    static RecordedCall of(TaskRecord record) {
+    public static RecordedCall of(TaskRecord record) {
         return parse(record.arguments());
     }
 
@@ -21,7 +21,7 @@ record RecordedCall(String context, String arguments) {
     }
 
     /** Returns the text that is stored in the record. */
-    String text() {
+    public String text() {
         return context.isEmpty() ? arguments : "#" + context + "\n" + arguments;
     }
 }

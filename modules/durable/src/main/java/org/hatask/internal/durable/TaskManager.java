@@ -24,7 +24,7 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.dispatch.TaskStatistics;
-import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
@@ -311,9 +311,9 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         return change(taskId, task -> Transitions.cancel(task, store().now()));
     }
 
-    /** See {@link Batches#explainUnreleased}. */
+    /** Returns the reason why a command cannot apply to this task, if the task is staged. */
     public Optional<String> explainUnreleased(String taskId) {
-        return batchesIfRunning().flatMap(batches -> batches.explainUnreleased(taskId));
+        return batchesIfRunning().flatMap(batches -> batches.parents().explainUnreleased(taskId));
     }
 
     /**
@@ -361,7 +361,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                         store(),
                         wanted,
                         step,
-                        task -> restarts && BatchIds.batchOf(task.id()).isPresent(),
+                        task -> restarts && task.batch() != null,
                         restarts ? this::restart : store()::change,
                         this::onChanged)
                 .run(search(filter, after, BulkChange.MAX_TASKS), System::nanoTime);

@@ -26,7 +26,7 @@ public final class Transaction {
             Transaction.class.getClassLoader());
 
     /** How a transaction ended. A rollback to a savepoint is a rollback for everything after the savepoint. */
-    enum Completion {
+    public enum Completion {
         COMMITTED,
         ROLLED_BACK,
         UNKNOWN
@@ -55,7 +55,7 @@ public final class Transaction {
     }
 
     /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */
-    static void onCompletion(Consumer<Completion> action) {
+    public static void onCompletion(Consumer<Completion> action) {
         if (isOpen()) {
             TransactionScope.onCompletion(action);
         } else {
@@ -64,7 +64,7 @@ public final class Transaction {
     }
 
     /** Returns the value for this key in the open transaction. A savepoint, or a rollback to one, starts with no values. */
-    static <T> T sinceLastSavepoint(Object key, Class<T> type, Supplier<T> newValue) {
+    public static <T> T sinceLastSavepoint(Object key, Class<T> type, Supplier<T> newValue) {
         return type.cast(TransactionScope.sinceLastSavepoint(key, newValue));
     }
 

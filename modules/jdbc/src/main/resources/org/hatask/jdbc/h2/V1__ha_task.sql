@@ -254,30 +254,54 @@ CREATE INDEX IF NOT EXISTS ha_schedule_run ON ha_schedule (cluster, run_id);
 CREATE INDEX IF NOT EXISTS ha_schedule_by_id ON ha_schedule (cluster, id, task);
 CREATE INDEX IF NOT EXISTS ha_schedule_quarantined ON ha_schedule (cluster, quarantined);
 
--- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
-CREATE TABLE IF NOT EXISTS ha_task_batch (
-    cluster          VARCHAR NOT NULL,
-    id               VARCHAR NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    state            VARCHAR NOT NULL,
-    owner            VARCHAR,
-    created_at       BIGINT NOT NULL,
-    check_at         BIGINT NOT NULL,
-    details          CLOB NOT NULL,
-    encryption_key   VARCHAR
+-- Batches. The children and the then tasks of a batch are the tasks with its id in batch_id.
+CREATE TABLE IF NOT EXISTS ha_batch (
+    cluster           VARCHAR NOT NULL,
+    id                VARCHAR NOT NULL,           -- also the id of the parent
+    version           BIGINT NOT NULL,
+    state             VARCHAR NOT NULL,
+    parent_task       VARCHAR,                    -- null for HaTasks.batch
+    parent_attempt    INTEGER NOT NULL,           -- the attempt that may stage children
+    incarnation       VARCHAR,                    -- the run of the node that executes a parent without a task row
+    outer_id          VARCHAR,                    -- the batch_id of the parent
+    outer_index       INTEGER,                    -- the batch_index of the parent
+    schedule_id       VARCHAR,
+    scheduled_for     TIMESTAMP(3) WITH TIME ZONE,
+    then_task         VARCHAR NOT NULL,
+    then_id           VARCHAR NOT NULL,
+    then_round        INTEGER NOT NULL,           -- 0 while the then task is staged
+    total             INTEGER NOT NULL,
+    succeeded         INTEGER NOT NULL,
+    failed            INTEGER NOT NULL,
+    cancelled         INTEGER NOT NULL,
+    settled_index     INTEGER NOT NULL,           -- all children before this index have finished, with the next three counts
+    settled_succeeded INTEGER NOT NULL,
+    settled_failed    INTEGER NOT NULL,
+    settled_cancelled INTEGER NOT NULL,
+    scanned_index     INTEGER NOT NULL,           -- the same for a pass over later children, which only shows the progress
+    scanned_succeeded INTEGER NOT NULL,
+    scanned_failed    INTEGER NOT NULL,
+    scanned_cancelled INTEGER NOT NULL,
+    sweep             VARCHAR,                    -- RELEASE, CANCEL, RETRY or DELETE, while that work visits the children
+    sweep_index       INTEGER NOT NULL,
+    reopens_outer     BOOLEAN NOT NULL,           -- whether a retry must still be recorded in the outer batch
+    resolved          BOOLEAN NOT NULL,           -- finished, without an open task or unresolved failure at any depth
+    created_at        TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    changed_at        TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    started_at        TIMESTAMP(3) WITH TIME ZONE,
+    ended_at          TIMESTAMP(3) WITH TIME ZONE,
+    check_at          TIMESTAMP(3) WITH TIME ZONE NOT NULL, -- when a node must next check the batch
+    problem           VARCHAR,                    -- why the last step has failed
+    encryption_key    VARCHAR,
+    seal              VARCHAR NOT NULL,           -- with encryption, authenticates the other columns
+    quarantined       BOOLEAN NOT NULL DEFAULT FALSE,
+    PRIMARY KEY (id)
 );
-CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at);
-CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at DESC, id DESC);
-CREATE INDEX IF NOT EXISTS ha_task_batch_owner ON ha_task_batch (cluster, owner);
-
--- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
-CREATE TABLE IF NOT EXISTS ha_task_chunk (
-    cluster          VARCHAR NOT NULL,
-    id               VARCHAR NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    details          CLOB NOT NULL,
-    encryption_key   VARCHAR
-);
+CREATE INDEX IF NOT EXISTS ha_batch_due ON ha_batch (cluster, check_at);
+CREATE INDEX IF NOT EXISTS ha_batch_state ON ha_batch (cluster, state, created_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_batch_outer ON ha_batch (outer_id, resolved);
+CREATE INDEX IF NOT EXISTS ha_batch_schedule ON ha_batch (parent_task, schedule_id, ended_at);
+CREATE INDEX IF NOT EXISTS ha_batch_problem ON ha_batch (problem);
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.
 CREATE TABLE IF NOT EXISTS ha_task_activity (

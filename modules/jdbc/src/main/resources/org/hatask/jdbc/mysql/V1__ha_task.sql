@@ -254,29 +254,53 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     INDEX ha_schedule_quarantined (cluster, quarantined)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
--- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
-CREATE TABLE IF NOT EXISTS ha_task_batch (
-    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    id               VARCHAR(100) NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    state            VARCHAR(100) NOT NULL,
-    owner            VARCHAR(100),
-    created_at       BIGINT NOT NULL,
-    check_at         BIGINT NOT NULL,
-    details          LONGTEXT NOT NULL,
-    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    INDEX ha_task_batch_due (cluster, check_at),
-    INDEX ha_task_batch_state (cluster, state, created_at, id),
-    INDEX ha_task_batch_owner (cluster, owner)
-) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
-
--- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
-CREATE TABLE IF NOT EXISTS ha_task_chunk (
-    cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
-    id               VARCHAR(100) NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    details          LONGTEXT NOT NULL,
-    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
+-- Batches. The children and the then tasks of a batch are the tasks with its id in batch_id.
+CREATE TABLE IF NOT EXISTS ha_batch (
+    cluster           VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
+    id                VARCHAR(100) NOT NULL,      -- also the id of the parent
+    version           BIGINT NOT NULL,
+    state             VARCHAR(20) NOT NULL,
+    parent_task       VARCHAR(255),               -- null for HaTasks.batch
+    parent_attempt    INTEGER NOT NULL,           -- the attempt that may stage children
+    incarnation       VARCHAR(100),               -- the run of the node that executes a parent without a task row
+    outer_id          VARCHAR(100),               -- the batch_id of the parent
+    outer_index       INTEGER,                    -- the batch_index of the parent
+    schedule_id       VARCHAR(150),
+    scheduled_for     DATETIME(3),
+    then_task         VARCHAR(255) NOT NULL,
+    then_id           VARCHAR(100) NOT NULL,
+    then_round        INTEGER NOT NULL,           -- 0 while the then task is staged
+    total             INTEGER NOT NULL,
+    succeeded         INTEGER NOT NULL,
+    failed            INTEGER NOT NULL,
+    cancelled         INTEGER NOT NULL,
+    settled_index     INTEGER NOT NULL,           -- all children before this index have finished, with the next three counts
+    settled_succeeded INTEGER NOT NULL,
+    settled_failed    INTEGER NOT NULL,
+    settled_cancelled INTEGER NOT NULL,
+    scanned_index     INTEGER NOT NULL,           -- the same for a pass over later children, which only shows the progress
+    scanned_succeeded INTEGER NOT NULL,
+    scanned_failed    INTEGER NOT NULL,
+    scanned_cancelled INTEGER NOT NULL,
+    sweep             VARCHAR(20),                -- RELEASE, CANCEL, RETRY or DELETE, while that work visits the children
+    sweep_index       INTEGER NOT NULL,
+    reopens_outer     BOOLEAN NOT NULL,           -- whether a retry must still be recorded in the outer batch
+    resolved          BOOLEAN NOT NULL,           -- finished, without an open task or unresolved failure at any depth
+    created_at        DATETIME(3) NOT NULL,
+    changed_at        DATETIME(3) NOT NULL,
+    started_at        DATETIME(3),
+    ended_at          DATETIME(3),
+    check_at          DATETIME(3) NOT NULL,       -- when a node must next check the batch
+    problem           VARCHAR(600),               -- why the last step has failed
+    encryption_key    VARCHAR(100),
+    seal              VARCHAR(200) NOT NULL,      -- with encryption, authenticates the other columns
+    quarantined       BOOLEAN NOT NULL DEFAULT FALSE,
+    PRIMARY KEY (id),
+    INDEX ha_batch_due (cluster, check_at),
+    INDEX ha_batch_state (cluster, state, created_at, id),
+    INDEX ha_batch_outer (outer_id, resolved),
+    INDEX ha_batch_schedule (parent_task, schedule_id, ended_at),
+    INDEX ha_batch_problem (problem)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.

@@ -262,30 +262,54 @@ CREATE INDEX IF NOT EXISTS ha_schedule_run ON ha_schedule (cluster, run_id) WHER
 CREATE INDEX IF NOT EXISTS ha_schedule_by_id ON ha_schedule (cluster, id, task);
 CREATE INDEX IF NOT EXISTS ha_schedule_quarantined ON ha_schedule (cluster, quarantined) WHERE quarantined;
 
--- Batches. The id of a child starts with the id of its batch. check_at is when a node must next check the batch.
-CREATE TABLE IF NOT EXISTS ha_task_batch (
-    cluster          TEXT COLLATE "C" NOT NULL,
-    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    state            TEXT COLLATE "C" NOT NULL,
-    owner            TEXT COLLATE "C",
-    created_at       BIGINT NOT NULL,
-    check_at         BIGINT NOT NULL,
-    details          TEXT NOT NULL,
-    encryption_key   TEXT
+-- Batches. The children and the then tasks of a batch are the tasks with its id in batch_id.
+CREATE TABLE IF NOT EXISTS ha_batch (
+    cluster           TEXT COLLATE "C" NOT NULL,
+    id                TEXT COLLATE "C" NOT NULL,  -- also the id of the parent
+    version           BIGINT NOT NULL,
+    state             TEXT COLLATE "C" NOT NULL,
+    parent_task       TEXT COLLATE "C",           -- null for HaTasks.batch
+    parent_attempt    INTEGER NOT NULL,           -- the attempt that may stage children
+    incarnation       TEXT COLLATE "C",           -- the run of the node that executes a parent without a task row
+    outer_id          TEXT COLLATE "C",           -- the batch_id of the parent
+    outer_index       INTEGER,                    -- the batch_index of the parent
+    schedule_id       TEXT COLLATE "C",
+    scheduled_for     TIMESTAMPTZ(3),
+    then_task         TEXT COLLATE "C" NOT NULL,
+    then_id           TEXT COLLATE "C" NOT NULL,
+    then_round        INTEGER NOT NULL,           -- 0 while the then task is staged
+    total             INTEGER NOT NULL,
+    succeeded         INTEGER NOT NULL,
+    failed            INTEGER NOT NULL,
+    cancelled         INTEGER NOT NULL,
+    settled_index     INTEGER NOT NULL,           -- all children before this index have finished, with the next three counts
+    settled_succeeded INTEGER NOT NULL,
+    settled_failed    INTEGER NOT NULL,
+    settled_cancelled INTEGER NOT NULL,
+    scanned_index     INTEGER NOT NULL,           -- the same for a pass over later children, which only shows the progress
+    scanned_succeeded INTEGER NOT NULL,
+    scanned_failed    INTEGER NOT NULL,
+    scanned_cancelled INTEGER NOT NULL,
+    sweep             TEXT COLLATE "C",           -- RELEASE, CANCEL, RETRY or DELETE, while that work visits the children
+    sweep_index       INTEGER NOT NULL,
+    reopens_outer     BOOLEAN NOT NULL,           -- whether a retry must still be recorded in the outer batch
+    resolved          BOOLEAN NOT NULL,           -- finished, without an open task or unresolved failure at any depth
+    created_at        TIMESTAMPTZ(3) NOT NULL,
+    changed_at        TIMESTAMPTZ(3) NOT NULL,
+    started_at        TIMESTAMPTZ(3),
+    ended_at          TIMESTAMPTZ(3),
+    check_at          TIMESTAMPTZ(3) NOT NULL,    -- when a node must next check the batch
+    problem           TEXT COLLATE "C",           -- why the last step has failed
+    encryption_key    TEXT COLLATE "C",
+    seal              TEXT COLLATE "C" NOT NULL,  -- with encryption, authenticates the other columns
+    quarantined       BOOLEAN NOT NULL DEFAULT FALSE,
+    PRIMARY KEY (id)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
-CREATE INDEX IF NOT EXISTS ha_task_batch_due ON ha_task_batch (cluster, check_at) WHERE check_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_batch_state ON ha_task_batch (cluster, state, created_at, id) WHERE state IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_batch_owner ON ha_task_batch (cluster, owner) WHERE owner IS NOT NULL;
-
--- The children of a batch that are not tasks yet, many in each row. The id is that of the batch, a slash and a number.
-CREATE TABLE IF NOT EXISTS ha_task_chunk (
-    cluster          TEXT COLLATE "C" NOT NULL,
-    id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    version          BIGINT NOT NULL,
-    details          TEXT NOT NULL,
-    encryption_key   TEXT
-) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_cost_delay = 0);
+CREATE INDEX IF NOT EXISTS ha_batch_due ON ha_batch (cluster, check_at) WHERE check_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_batch_state ON ha_batch (cluster, state, created_at, id) WHERE state IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_batch_outer ON ha_batch (outer_id, resolved) WHERE outer_id IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_batch_schedule ON ha_batch (parent_task, schedule_id, ended_at) WHERE schedule_id IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_batch_problem ON ha_batch (problem) WHERE problem IS NOT NULL;
 
 -- The figures of the last hour for the console: one row for each minute in which a node was active.
 CREATE TABLE IF NOT EXISTS ha_task_activity (

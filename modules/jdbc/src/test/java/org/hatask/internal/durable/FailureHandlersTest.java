@@ -143,6 +143,7 @@ class FailureHandlersTest {
                         1,
                         "n2",
                         null,
+                        null,
                         NOW));
     }
 
@@ -206,6 +207,7 @@ class FailureHandlersTest {
                         "unreadable",
                         null,
                         0,
+                        null,
                         null,
                         null,
                         NOW));

@@ -26,7 +26,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** Opens task stores in an empty H2 database, and drops that database after the test. */
-final class H2Stores implements AfterEachCallback {
+public final class H2Stores implements AfterEachCallback {
 
     private static final int MAX_PAYLOAD = 1000;
 
@@ -34,7 +34,7 @@ final class H2Stores implements AfterEachCallback {
             new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000");
     private final List<JdbcTaskStore> opened = new ArrayList<>();
 
-    JdbcTemplate jdbc() {
+    public JdbcTemplate jdbc() {
         return new JdbcTemplate(database);
     }
 
@@ -51,7 +51,7 @@ final class H2Stores implements AfterEachCallback {
     }
 
     /** Opens a store that uses the test's clock instead of the database's, also in statements. Returns a Mockito spy. */
-    JdbcTaskStore openWithClock(InstantSource clock) {
+    public JdbcTaskStore openWithClock(InstantSource clock) {
         JdbcTaskStore store = spy(open(new DelegatingDataSource(database) {
             @Override
             public Connection getConnection() throws SQLException {

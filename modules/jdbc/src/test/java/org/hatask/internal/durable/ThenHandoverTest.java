@@ -8,13 +8,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.hatask.Delivery;
-import org.hatask.FailedTask;
 import org.hatask.HaTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ThenHandoverTest {
 
-    private static final String BATCH = Batch.idFor("parent");
     private static final TaskDefinition TASK = Tasks.of(Jobs.class, "then");
 
     static class Jobs {
@@ -42,7 +40,8 @@ class ThenHandoverTest {
 
     private final TaskStore store = stores.open();
     private final TaskRecord then = TaskRecord.submitted(
-                    BatchIds.then(BATCH, 1), "then", "()", "", store.now(), "n1", null, Duration.ZERO, null, 1)
+                    "id", "then", "()", "", store.now(), "n1", null, Duration.ZERO, null, 1)
+            .edit(draft -> draft.batch = new BatchMember("batch", null, false))
             .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
 
     private boolean handsOverTo(Map<String, Integer> tasks) {
@@ -64,13 +63,5 @@ class ThenHandoverTest {
         assertThat(handsOverTo(Map.of("then", 1, "child", 1))).isTrue();
         assertThat(handsOverTo(Map.of("then", 1))).isFalse();
         assertThat(handsOverTo(Map.of("child", 1))).isFalse();
-    }
-
-    @Test
-    void aFailedThenTaskNamesItsBatch() {
-        FailedTask failed = new FailedTask(
-                then.id(), "then", null, null, FailedTask.Reason.THREW, "", null, 1, null, null, store.now());
-
-        assertThat(failed.batchId()).contains(BATCH);
     }
 }

@@ -927,7 +927,7 @@ class ConsoleTest {
                     manager.schedules().view("books.nightly", "").orElseThrow().lastRunId();
             search(record);
             browser.awaitText("#by-id", "books.nightly");
-            search(manager.batches().findByParent(record).orElseThrow().id());
+            search(manager.batches().find(record).orElseThrow().id());
             browser.click("#by-batch a");
             browser.click("#failures tbody th a");
             browser.awaitText("#root-cause", "the archive is offline");

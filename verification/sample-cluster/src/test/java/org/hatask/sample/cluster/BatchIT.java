@@ -26,7 +26,7 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 @Timeout(900)
 class BatchIT extends ProcessTest {
 
-    /** Enough children to store two chunks before the parent returns. */
+    /** Enough children to fill the buffer twice before the parent returns. */
     private static final int MANY = 1010;
 
     private static final int FEW = 10;
@@ -92,13 +92,16 @@ class BatchIT extends ProcessTest {
         hold(node, "staging", Step.MIDDLE_OF_PARENT, MANY);
         hold(node, "return", Step.END_OF_PARENT, FEW);
         String release = hold(node, "release", Step.END_OF_PARENT, MANY);
-        String secondChunk = jdbc.queryForObject("SELECT id FROM ha_task_chunk WHERE id LIKE '%/1'", String.class);
+        String inSecondPage = jdbc.queryForObject(
+                "SELECT id FROM ha_task WHERE batch_index = 999 AND batch_id IN (SELECT task_id FROM "
+                        + entries(release, Step.END_OF_PARENT) + ")",
+                String.class);
 
         try (Connection connection = server.dataSource("").getConnection()) {
             connection.setAutoCommit(false);
             // The release blocks inside its second transaction, and with it all further work on the node's batches.
             new JdbcTemplate(new SingleConnectionDataSource(connection, true))
-                    .queryForList("SELECT id FROM ha_task_chunk WHERE id = ? FOR UPDATE", secondChunk);
+                    .queryForList("SELECT id FROM ha_task WHERE id = ? FOR UPDATE", inSecondPage);
             openGate(release);
             await("the release waits for the lock").atMost(TIMEOUT).until(this::isALockAwaited);
             openGate(lastPart);

@@ -8,7 +8,8 @@ import { taskTable } from './console.task.js';
 const PAGE = 20;
 /** The endpoint refuses to search for a longer key. */
 const MAX_KEY = 200;
-const BATCH_ID = /^batch-[0-9a-f]+$/;
+/** Web servers refuse some other texts as a segment of a path. */
+const PATH_SEGMENT = /^\w[\w-]{0,99}$/;
 
 export const searchView = {
   title: ({ q = '' }) => `Search for ${q}`,
@@ -16,7 +17,7 @@ export const searchView = {
   load: async ({ q }) => !q ? {} : {
     byId: await read('/durable', { id: q }),
     byKey: q.length <= MAX_KEY && await read('/durable', { key: q, limit: PAGE }),
-    batch: BATCH_ID.test(q) && await read(`/batches/${q}`),
+    batch: PATH_SEGMENT.test(q) && await read(`/batches/${q}`),
   },
   render: ({ report, params: { q = '' }, data, now }) => data && results(report, q, data, now),
 };

@@ -165,6 +165,11 @@ public record TaskRecord(
         return draft.toRecord();
     }
 
+    /** Returns whether the task follows the children of a batch. */
+    public boolean isThenTask() {
+        return batch != null && batch.index() == null;
+    }
+
     /** Returns the number of the last attempt, or 0 before the first. */
     public int attempt() {
         TaskAttempt last = lastAttempt();

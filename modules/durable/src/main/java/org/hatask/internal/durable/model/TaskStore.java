@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
-import org.hatask.BatchState;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
@@ -213,63 +213,8 @@ public interface TaskStore extends AutoCloseable {
      */
     void overrideLimit(String name, @Nullable LimitOverride override);
 
-    // Batches
-
-    /**
-     * Makes all writes of the change or none. The writes are made only if the stored batch has the version of {@link BatchChange#batch},
-     * or if that version is 0 and no batch has the id. The stored version is then one higher. Never joins the application's transaction.
-     *
-     * @return whether the writes were made
-     */
-    boolean changeBatch(BatchChange change);
-
-    /**
-     * Inserts a batch with version 1. Joins a transaction as {@link #submit} does.
-     *
-     * @param batch a record with version 0 and a new id
-     */
-    void submitBatch(BatchRecord batch);
-
-    /** Deletes the batch if the stored version equals that of the given record. The engine has deleted its chunks and tasks before. */
-    void deleteBatch(BatchRecord batch);
-
-    /** Returns the batches with these ids, in any order. Unknown ids are left out. */
-    List<BatchRecord> findBatches(Collection<String> ids);
-
-    /**
-     * Returns the batches with the earliest {@link BatchRecord#checkAt}, the earliest first. Every node calls this once a second. Batches
-     * that cannot be read must not keep later batches out of the result.
-     *
-     * @param until the latest {@code checkAt} to return
-     */
-    List<BatchRecord> dueBatches(Instant until, int atMost);
-
-    /**
-     * Returns one page of batches, in descending order of {@link BatchRecord#createdAt} and then of the id.
-     *
-     * @param states the states to select, or an empty set for all states
-     * @param after the creation time and the id of the last batch on the previous page, or null for the first page
-     */
-    List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost);
-
-    /**
-     * Counts the batches with this {@link BatchRecord#owner} by state, exactly and without zeros. An owner has at most 5,000 batches. A
-     * batch that this node only cannot decrypt counts with its state, and a corrupt batch counts as FAILED.
-     */
-    Map<BatchState, Integer> countBatches(String owner);
-
-    /** Returns the text of a {@linkplain BatchChange chunk}, or an empty value if the chunk does not exist or cannot be read. */
-    Optional<String> chunk(String batchId, int number);
-
-    /**
-     * Counts the tasks whose ids are those of the {@linkplain BatchIds#child children} in a range of at most 5,000 indexes. Each task must
-     * be counted exactly once, even while it changes. A task that this node only cannot decrypt counts with its state. A task that is
-     * known to be corrupt is not counted, and the engine regards it as failed.
-     *
-     * @param from the first index
-     * @param to the index after the last one
-     */
-    ChildCounts countChildren(String batchId, int from, int to);
+    /** Returns the store of the batches, which uses the same connections. Does not block. */
+    BatchStore batches();
 
     // Operators
 
@@ -311,8 +256,8 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Deletes the tasks that reached a {@linkplain org.hatask.TaskState#isFinal final state} before this time, and their idempotency keys. Tasks
-     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay, and so do the {@linkplain BatchIds#batchOf members of a batch},
-     * which only {@link #changeBatch} deletes.
+     * with an {@linkplain TaskRecord#failedAt unresolved failure} stay, and so do the members of a batch, and a parent
+     * whose batch was not checked yet.
      *
      * @return the number of deleted tasks
      */

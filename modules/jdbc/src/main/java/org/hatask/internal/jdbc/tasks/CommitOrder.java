@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
@@ -38,8 +39,9 @@ final class CommitOrder {
     /** Registers tasks that the transaction has tried to insert. A task that was not inserted has no row, and changes nothing. */
     static void register(
             ApplicationTransaction.Joinable transaction, List<TaskRecord> tasks, EncryptedColumns encrypted) {
-        List<TaskRecord> ordered =
-                tasks.stream().filter(task -> task.flow().ordered()).toList();
+        List<TaskRecord> ordered = tasks.stream()
+                .filter(task -> task.flow().ordered() && task.state() != TaskState.STAGED)
+                .toList();
         if (ordered.isEmpty()) {
             return;
         }

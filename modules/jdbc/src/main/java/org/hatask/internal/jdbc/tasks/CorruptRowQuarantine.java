@@ -27,12 +27,6 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
     private static final String QUARANTINE_ROW =
             "UPDATE {table} SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND claim_no = :claimNo AND state = :state";
 
-    /** The check time of 0 puts the row where {@link BatchQueries#countUnreadable} finds it. */
-    private static final String QUARANTINE_BATCH = """
-            UPDATE {batches} SET state = CONCAT('%1$s', LEFT(state, 50)), check_at = 0
-            WHERE id = :id AND version = :version AND state NOT LIKE '%1$s%%'
-            """.formatted(BatchQueries.QUARANTINE_PREFIX);
-
     private static final String ALSO_IN_HISTORY =
             "SELECT t.id, t.claim_no, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
 
@@ -100,20 +94,6 @@ record CorruptRowQuarantine(TaskStoreConnections connections) {
                     clean(row.id()),
                     connections.settings().table(),
                     clean(e.getMessage()));
-        }
-    }
-
-    /** Quarantines the row of a batch, unless the row has changed. */
-    void quarantineBatch(String id, long version, @Nullable String reason) {
-        if (connections.runReadCommitted(
-                session -> session.update(QUARANTINE_BATCH, Map.of("id", id, "version", version)) > 0)) {
-            log.error(
-                    "The record of batch {} in the table {}_batch cannot be read: {}. The row was quarantined, so the batch does"
-                            + " not continue. Fix the row and remove the prefix {} from its state, or delete the row",
-                    clean(id),
-                    connections.settings().table(),
-                    clean(reason),
-                    BatchQueries.QUARANTINE_PREFIX);
         }
     }
 

@@ -60,8 +60,7 @@ final class EncryptionKeyScan {
                     row -> JournalTables.boundTo(JournalStore.Kind.CHECKPOINT, row),
                     "NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = :id AND t.state = 'RUNNING')"),
             new Table("{history}", Column.ENCRYPTED, Column::boundTo, "TRUE"),
-            new Table("{batches}", List.of("details"), row -> row.getString("id"), "TRUE"),
-            new Table("{chunks}", List.of("details"), row -> row.getString("id"), "TRUE"));
+            new Table("{batches}", List.of("seal"), row -> BatchColumns.boundTo(BatchColumns.read(row)), "TRUE"));
 
     private final TaskStoreConnections connections;
     private final ScheduleTable schedules;

@@ -17,15 +17,12 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.BatchState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ScanBudget;
 import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchRecord;
-import org.hatask.internal.durable.model.ChildCounts;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.EndedWorker;
@@ -119,8 +116,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final ActivityTable activity;
     private final LaneMaintenance laneMaintenance;
     private final ScheduleTable schedules;
-    private final BatchTables batches;
-    private final BatchQueries batchQueries;
+    private final BatchTable batches;
     private final ClaimDispatcher claims;
     private final VacuumWatch vacuum;
     private final ClaimPositions positions = new ClaimPositions(System::nanoTime);
@@ -172,8 +168,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         laneMaintenance = new LaneMaintenance(connections);
         claims = new ClaimDispatcher(connections, quarantine, this::claimPlain);
         queries = new TaskQueries(connections, quarantine);
-        batches = new BatchTables(connections, updates);
-        batchQueries = new BatchQueries(connections, quarantine);
+        batches = new BatchTable(connections, updates, quarantine);
     }
 
     @Override
@@ -531,56 +526,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         control.setOverride(name, override);
     }
 
-    // Batches
-
     @Override
-    public boolean changeBatch(BatchChange change) {
-        return batches.change(change);
-    }
-
-    @Override
-    public void submitBatch(BatchRecord batch) {
-        ApplicationTransaction.Joinable joinable = transaction.current();
-        if (joinable == null) {
-            changeBatch(BatchChange.of(batch));
-        } else {
-            joinable.write(batch.id(), session -> batches.write(session, batch));
-        }
-    }
-
-    @Override
-    public void deleteBatch(BatchRecord batch) {
-        batches.delete(batch);
-    }
-
-    @Override
-    public List<BatchRecord> findBatches(Collection<String> ids) {
-        return batchQueries.find(ids);
-    }
-
-    @Override
-    public List<BatchRecord> dueBatches(Instant until, int atMost) {
-        return batchQueries.due(until, atMost);
-    }
-
-    @Override
-    public List<BatchRecord> listBatches(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
-        return batchQueries.list(states, after, atMost);
-    }
-
-    @Override
-    public Map<BatchState, Integer> countBatches(String owner) {
-        return batchQueries.count(owner);
-    }
-
-    @Override
-    public Optional<String> chunk(String batchId, int number) {
-        return batches.chunk(batchId, number);
-    }
-
-    @Override
-    public ChildCounts countChildren(String batchId, int from, int to) {
-        return batchQueries.countChildren(batchId, from, to);
+    public BatchStore batches() {
+        return batches;
     }
 
     // Operators
@@ -602,7 +550,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public TaskCounts counts() {
-        return queries.counts(withoutKey() + batchQueries.countUnreadable() + schedules.countQuarantined());
+        return queries.counts(withoutKey() + batches.countUnreadable(now()) + schedules.countQuarantined());
     }
 
     @Override
@@ -632,7 +580,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public int prune(Instant endedBefore, int atMost) {
-        return history.prune(endedBefore, atMost);
+        return history.prune(batches.limitPruning(endedBefore), atMost);
     }
 
     @Override

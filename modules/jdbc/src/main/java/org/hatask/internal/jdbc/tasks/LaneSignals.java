@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.TaskQueue;
@@ -91,8 +92,9 @@ final class LaneSignals {
     /** Inserts the signals for new tasks, and returns the position of each task that has a key, by its id. */
     static Map<String, Long> writeWithPositions(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
             throws SQLException {
-        List<TaskRecord> keyed =
-                tasks.stream().filter(task -> Lane.hasKey(task.flow())).toList();
+        List<TaskRecord> keyed = tasks.stream()
+                .filter(task -> Lane.hasKey(task.flow()) && task.state() != TaskState.STAGED)
+                .toList();
         List<Signal> signals = signals(keyed, encrypted);
         if (keyed.isEmpty()) {
             return Map.of();

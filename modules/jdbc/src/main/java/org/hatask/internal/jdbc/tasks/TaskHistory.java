@@ -2,13 +2,11 @@ package org.hatask.internal.jdbc.tasks;
 
 import java.sql.SQLException;
 import java.time.Instant;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.model.BatchIds;
 import org.hatask.internal.jdbc.SqlSession;
 
 /**
@@ -21,27 +19,16 @@ record TaskHistory(TaskStoreConnections connections) {
     /** Rows per transaction: enough to be cheap, and few enough to keep the transaction short. */
     private static final int BATCH = 100;
 
-    private static final String FINISHED_CONDITION = "state IN ('SUCCEEDED', 'FAILED', 'CANCELLED')";
-
-    private static final String NOT_IN_A_BATCH = "(LEFT(id, %s) <> '%s' OR CHAR_LENGTH(id) <> %s)"
-            .formatted(BatchIds.PREFIX.length(), BatchIds.PREFIX, BatchIds.MEMBER_ID_LENGTH);
-
-    private static final String LOCK_BY_ID = """
-            SELECT id, task, idempotency_key FROM %%s {primaryKey}
-            -- Children have adjacent ids. Without their range, PostgreSQL prefers to scan a table of moderate size.
-            WHERE id IN (:ids) AND id BETWEEN :first AND :last AND CONCAT(cluster, '') = {cluster} AND {filter %s} ORDER BY id FOR UPDATE
-            """.formatted(FINISHED_CONDITION);
-
     /** Locks the oldest tasks whose retention period is over. The members of a batch are deleted with their batch. */
     private static final String LOCK_OLDEST = """
             SELECT id, task, idempotency_key FROM %1$s
             -- In H2, a query that locks reads and sorts all matching rows despite its limit. A subquery stops at the limit.
             {h2 WHERE id IN (SELECT id FROM %1$s} {index %2$s}
-            WHERE cluster = {cluster} AND %3$s AND batch_id IS NULL AND ended_at < :before AND {filter {alone}}
+            WHERE cluster = {cluster} AND %3$s AND batch_id IS NULL AND ended_at < :before
             ORDER BY {h2 %4$s, batch_id,} ended_at {limit :atMost}
             {h2 ) AND %3$s}
             FOR UPDATE SKIP LOCKED
-            """.replace("{alone}", NOT_IN_A_BATCH);
+            """;
 
     private static final String LOCK_EXPIRED =
             LOCK_OLDEST.formatted("{tasks}", "ended", "{dismissed}", "cluster, dismissed");
@@ -66,16 +53,6 @@ record TaskHistory(TaskStoreConnections connections) {
     int prune(Instant before, int atMost) {
         int pruned = prune(LOCK_EXPIRED_IN_HISTORY, DELETE_FROM_HISTORY, before, atMost);
         return pruned + prune(LOCK_EXPIRED, DELETE, before, atMost - pruned);
-    }
-
-    /** Deletes the finished tasks among these ids. */
-    static void deleteFinished(SqlSession session, List<String> ids) throws SQLException {
-        for (List<String> part : SqlSession.partition(ids)) {
-            Map<String, ?> rows = Map.of("ids", part, "first", Collections.min(part), "last", Collections.max(part));
-            // In this order, a task that moves to the history meanwhile is not missed.
-            pruneBatch(session, LOCK_BY_ID.formatted("{tasks}"), DELETE, rows);
-            pruneBatch(session, LOCK_BY_ID.formatted("{history}"), DELETE_FROM_HISTORY, rows);
-        }
     }
 
     private int prune(String lockSql, String deleteSql, Instant before, int atMost) {

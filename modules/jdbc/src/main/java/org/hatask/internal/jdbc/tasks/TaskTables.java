@@ -67,8 +67,7 @@ final class TaskTables {
                         Map.entry("lanes", table + "_lane"),
                         Map.entry("signals", table + "_signal"),
                         Map.entry("rates", table + "_rate"),
-                        Map.entry("batches", table + "_batch"),
-                        Map.entry("chunks", table + "_chunk"),
+                        Map.entry("batches", settings.prefix() + "batch"),
                         Map.entry("activity", table + "_activity"),
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.

@@ -1,286 +1,270 @@
 package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.cancel;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.dismissed;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.failedForGood;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
-import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
 
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
 import org.hatask.BatchState;
-import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.TestWrites;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.BatchRecord;
-import org.hatask.internal.durable.model.ChildCounts;
-import org.hatask.internal.durable.model.Lease;
-import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.batch.Batch;
+import org.hatask.internal.durable.batch.BatchStore;
+import org.hatask.internal.durable.batch.Member;
+import org.hatask.internal.durable.batch.Tally;
+import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
-import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
+import org.hatask.internal.jdbc.Database;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
-/**
- * Checks the batches of a {@link TaskStore}. Extend this JUnit class in the same way as
- * {@link TaskStoreConformanceTest}.
- */
-@NullMarked
+/** Tests the statements for batches on one database. */
 @Timeout(120)
-public abstract class BatchConformanceTest {
+abstract class BatchConformanceTest {
 
-    private static final String TEXT = "a \"text\" with\nÜ, \0 and \uD83D\uDE00";
+    private final HikariDataSource pool;
+    private final JdbcTemplate jdbc;
+    private final JdbcTaskStore tasks;
+    private final BatchStore store;
+    private final Instant now;
 
-    private TaskStore store;
-    private Instant now;
-
-    /** Creates the tests. */
-    protected BatchConformanceTest() {}
-
-    /** Creates an empty store, never null. Called before each test, and the store is closed after the test. */
-    protected abstract TaskStore newStore();
-
-    @BeforeEach
-    void open() {
-        store = newStore();
-        now = store.now();
+    BatchConformanceTest(Database database, DataSource dataSource) {
+        pool = JdbcTaskStoreConformanceTest.newPool(dataSource);
+        JdbcTaskStoreConformanceTest.emptyTables(pool, database);
+        jdbc = new JdbcTemplate(pool);
+        tasks = new JdbcTaskStore(pool, settings());
+        store = tasks.batches();
+        now = tasks.now();
     }
 
     @AfterEach
     void close() {
-        store.close();
+        tasks.close();
+        pool.close();
+    }
+
+    static TaskRecord child(String batch, int index, TaskState state, Instant now) {
+        return TaskRecord.submitted(batch + index, "part", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)
+                .edit(draft -> {
+                    draft.state = state;
+                    draft.batch = new BatchMember(batch, index, false);
+                });
+    }
+
+    private Batch write(String id, Consumer<Batch> change) {
+        Batch batch = store.find(id).orElse(new Batch(id, now));
+        change.accept(batch);
+        assertThat(store.write(batch)).isTrue();
+        return batch;
+    }
+
+    private Batch withChildren(String id, TaskState... states) {
+        return write(id, batch -> IntStream.range(0, states.length)
+                .forEach(i -> batch.newTasks.add(child(id, i, states[i], now))));
+    }
+
+    private void cancel(String batchId, String taskId) {
+        write(batchId, batch -> {
+            batch.changedTasks.add(taskId);
+            batch.taskRule = task -> Transitions.cancel(task, now);
+        });
+    }
+
+    private static List<String> ids(List<Batch> batches) {
+        return batches.stream().map(batch -> batch.id).toList();
     }
 
     @Test
     void aBatchIsReadBackUnchanged() {
-        BatchRecord first = batch(BatchState.STAGING, null, 0);
-        BatchRecord second =
-                new BatchRecord(newId(), 0, BatchState.RUNNING, "owner", now, now.plusSeconds(9), TEXT.repeat(9000));
-        store.submitBatch(first);
-        write(BatchChange.of(second));
+        Batch written = write("b", batch -> {
+            batch.parent = new Batch.Parent("parent", 2, "run", new BatchMember("outer", 3, false), "Zürich €", now);
+            batch.counts = new Tally(0, 4, 5, 6);
+            batch.settled = new Tally(7, 8, 9, 10);
+            batch.scanned = new Tally(11, 12, 13, 14);
+            batch.sweep = Batch.Sweep.RETRY;
+            batch.sweepIndex = 15;
+            batch.total = 16;
+            batch.round = 17;
+            batch.reopensOuter = true;
+            batch.startedAt = now.plusSeconds(1);
+            batch.endedAt = now.plusSeconds(2);
+            batch.problem = "a \"text\" with Ü";
+        });
+        written.version = 1;
 
-        assertThat(store.findBatches(List.of(first.id(), second.id(), newId())))
-                .containsExactlyInAnyOrder(first.withVersion(1), second.withVersion(1));
-        assertThat(store.findBatches(List.of())).isEmpty();
+        assertThat(store.find(List.of("b", "unknown €")))
+                .singleElement()
+                .usingRecursiveComparison()
+                .isEqualTo(written);
     }
 
     @Test
-    void aChangeWithAnOutdatedVersionWritesNothing() {
-        BatchRecord created = batch(BatchState.STAGING, null, 0);
-        List<TaskRecord> children = children(created, 3);
-        BatchRecord first =
-                write(BatchChange.of(created).withChunks(Map.of(0, "kept")).withSubmitted(children.subList(0, 2)));
-        BatchRecord second = write(BatchChange.of(first).withReplaced(List.of(cancel(find(created, 1), now))));
+    void onlyOneOfSeveralConcurrentWritesStoresItsTasks() {
+        for (int round = 0; round < 2; round++) {
+            int version = round;
+            List<CompletableFuture<Boolean>> writes = IntStream.range(0, 4)
+                    .mapToObj(i -> {
+                        Batch batch = new Batch("b", now);
+                        batch.version = version;
+                        batch.newTasks.add(child("b", 4 * version + i, TaskState.STAGED, now));
+                        return CompletableFuture.supplyAsync(
+                                () -> store.write(batch), work -> new Thread(work).start());
+                    })
+                    .toList();
 
-        for (BatchRecord outdated : List.of(created, first, second.withVersion(3))) {
-            assertThat(store.changeBatch(new BatchChange(
-                            outdated,
-                            Map.of(1, "new"),
-                            Set.of(0),
-                            children.subList(2, 3),
-                            List.of(cancel(find(created, 0), now)),
-                            List.of(children.get(1).id()))))
-                    .isFalse();
-        }
-
-        assertThat(store.findBatches(List.of(created.id()))).containsExactly(second);
-        assertThat(store.chunk(created.id(), 0)).contains("kept");
-        assertThat(store.chunk(created.id(), 1)).isEmpty();
-        assertThat(store.countChildren(created.id(), 0, 3)).isEqualTo(new ChildCounts(1, 0, 1, 0));
-    }
-
-    @Test
-    void onlyOneOfSeveralConcurrentChangesIsMade() {
-        BatchRecord batch = batch(BatchState.RELEASING, null, 0);
-        ExecutorService threads = Executors.newFixedThreadPool(3);
-        try {
-            for (int version = 0; version < 5; version++) {
-                BatchChange change = BatchChange.of(batch.withVersion(version))
-                        .withSubmitted(List.of(task(BatchIds.child(batch.id(), version))));
-                List<CompletableFuture<Boolean>> results = IntStream.range(0, 3)
-                        .mapToObj(i -> CompletableFuture.supplyAsync(() -> store.changeBatch(change), threads))
-                        .toList();
-
-                assertThat(results.stream().map(CompletableFuture::join)).containsOnlyOnce(true);
-            }
-        } finally {
-            threads.shutdownNow();
+            assertThat(writes).map(CompletableFuture::join).containsOnlyOnce(true);
+            assertThat(store.children("b", 0, 9)).hasSize(version + 1);
         }
     }
 
     @Test
-    void chunksAreOverwrittenAndDeleted() {
-        String large = TEXT.repeat(20_000);
-        BatchRecord other =
-                write(BatchChange.of(batch(BatchState.STAGING, null, 0)).withChunks(Map.of(1, "other")));
-        BatchRecord batch =
-                write(BatchChange.of(batch(BatchState.STAGING, null, 0)).withChunks(Map.of(0, "a", 1, "b", 2, large)));
+    void aWriteThatFailsHalfwayWritesNothing() {
+        withChildren("b", TaskState.STAGED, TaskState.STAGED);
 
-        write(BatchChange.of(batch).withChunks(Map.of(0, "")).withDeletedChunks(Set.of(1, 7)));
+        assertThatThrownBy(() -> write("b", batch -> {
+                    batch.deletedStagedTasks.add("b0");
+                    batch.newTasks.add(child("b", 1, TaskState.PENDING, now));
+                }))
+                .isInstanceOf(TaskStoreException.class);
 
-        assertThat(store.chunk(batch.id(), 0)).contains("");
-        assertThat(store.chunk(batch.id(), 1)).isEmpty();
-        assertThat(store.chunk(batch.id(), 2)).contains(large);
-        assertThat(store.chunk(other.id(), 1)).contains("other");
+        assertThat(store.find("b").orElseThrow().version).isOne();
+        assertThat(store.children("b", 0, 9)).hasSize(2);
     }
 
     @Test
-    void aTaskWithAnOutdatedVersionIsSkipped() {
-        BatchRecord batch = released(2);
+    void aWriteNeitherJoinsNorAwaitsTheTransactionThatInsertsChildren() {
+        TransactionTemplate transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
+        transaction.setIsolationLevel(Connection.TRANSACTION_SERIALIZABLE);
+        transaction.executeWithoutResult(status -> {
+            tasks.submit(List.of(child("b", 5, TaskState.STAGED, now)));
+            withChildren("b", TaskState.STAGED, TaskState.STAGED);
+            write("b", batch -> batch.deletedStagedTasks.add("b1"));
+            status.setRollbackOnly();
+        });
 
-        write(BatchChange.of(batch)
-                .withReplaced(List.of(cancel(find(batch, 0), now).withVersion(7), cancel(find(batch, 1), now))));
-
-        assertThat(find(batch, 0).state()).isEqualTo(TaskState.PENDING);
-        assertThat(find(batch, 1).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(store.children("b", 0, 9)).extracting(Member::id).containsExactly("b0");
+        assertThat(store.hasCommittedChildren("b")).isTrue();
     }
 
     @Test
-    void aSubmittedTaskKeepsItsKeyAndPriority() {
-        BatchRecord batch = batch(BatchState.RELEASING, null, 0);
-        TaskRecord child = children(batch, 1).get(0).withFlow(new TaskFlow("tenant", 7, true, null));
+    void childrenAreReadInOrderFromBothTablesAndACorruptChildHasFailed() {
+        withChildren("b", TaskState.PENDING, TaskState.PENDING, TaskState.PENDING, TaskState.STAGED, TaskState.STAGED);
+        cancel("b", "b2");
+        jdbc.update("UPDATE ha_task SET attempts = 'x' WHERE id = 'b1'");
+        assertThat(tasks.find(List.of("b1"))).isEmpty();
 
-        write(BatchChange.of(batch).withSubmitted(List.of(child)));
-
-        assertThat(find(batch, 0).withVersion(0)).isEqualTo(child);
+        assertThat(store.loadable(store.children("b", 1, 3)))
+                .extracting(Member::state)
+                .containsExactly(TaskState.FAILED, TaskState.CANCELLED, TaskState.STAGED);
+        assertThat(store.member("b2").orElseThrow().index()).isEqualTo(2);
     }
 
     @Test
-    void childrenAreCountedWithinTheRange() {
-        released(3);
-        BatchRecord batch = released(12);
-        write(BatchChange.of(batch).withSubmitted(List.of(task(BatchIds.then(batch.id(), 1)))));
-        replace(succeeded(running(batch, 0), now, "1"));
-        replace(succeeded(running(batch, 1), now, "1"));
-        replace(failedForGood(running(batch, 2), now));
-        replace(dismissed(failedForGood(running(batch, 3), now)));
-        replace(parked(running(batch, 4), now, "no"));
-        replace(cancel(find(batch, 5), now));
-        replace(running(batch, 6));
-
-        for (int i = 0; i < 2; i++) {
-            assertThat(store.countChildren(batch.id(), 0, 5000)).isEqualTo(new ChildCounts(6, 2, 1, 2));
-            assertThat(store.countChildren(batch.id(), 1, 10)).isEqualTo(new ChildCounts(4, 1, 1, 2));
-            assertThat(store.countChildren(batch.id(), 5000, 10_000)).isEqualTo(new ChildCounts(0, 0, 0, 0));
-            store.runMaintenance();
+    void largeChildrenAreLoadedInSmallPages() {
+        for (int i = 0; i < 5; i++) {
+            TaskRecord large =
+                    child("b", i, TaskState.STAGED, now).edit(draft -> draft.arguments = "x".repeat(1 << 20));
+            write("b", batch -> batch.newTasks.add(large));
         }
+
+        assertThat(store.loadable(store.children("b", 0, 9))).hasSize(4);
     }
 
     @Test
-    void onlyAChangeDeletesTheMembersOfABatch() {
-        BatchRecord batch = released(3);
-        String then = BatchIds.then(batch.id(), 1);
-        String noMember = then + "-other";
-        store.submit(List.of(task(then), task(noMember))).forEach(task -> replace(cancel(task, now)));
-        replace(succeeded(running(batch, 0), now, "1"));
-        store.runMaintenance();
+    void membersAreDeletedOnlyWithTheirBatchAndNeverWhileOpen() {
+        Batch outdated = withChildren("b", TaskState.PENDING, TaskState.STAGED, TaskState.PENDING);
+        cancel("b", "b0");
+        write("b", batch -> batch.checkAt = now.plusSeconds(9000));
+        assertThat(tasks.prune(now.plusSeconds(60), 9)).isZero();
 
-        assertThat(store.prune(now.plusSeconds(3600), 100)).isEqualTo(1);
-        replace(cancel(find(batch, 1), now));
-        List<String> ids =
-                List.of(find(batch, 0).id(), find(batch, 1).id(), find(batch, 2).id(), then, noMember);
-        assertThat(store.find(ids)).hasSize(4);
+        store.deleteSome(outdated, 9);
+        store.deleteSome(outdated, 9);
+        assertThat(store.children("b", 0, 9)).extracting(Member::id).containsExactly("b2");
+        assertThat(store.hasUnresolvedMembers("b")).isTrue();
 
-        write(BatchChange.of(batch).withDeletedTasks(ids));
-        assertThat(store.find(ids)).extracting(TaskRecord::state).containsExactly(TaskState.PENDING);
+        store.deleteSome(store.find("b").orElseThrow(), 9);
+        assertThat(store.find("b")).isEmpty();
     }
 
     @Test
-    void aBatchIsDeletedOnlyWithItsCurrentVersion() {
-        BatchRecord first = write(BatchChange.of(batch(BatchState.SUCCEEDED, "owner", 0)));
-        BatchRecord second = write(BatchChange.of(first));
+    void retentionKeepsAParentUntilItsBatchWasChecked() {
+        tasks.submit(List.of(TaskRecord.submitted("b", "parent", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        cancel("b", "b");
+        assertThat(tasks.prune(now.plusSeconds(60), 9)).isZero();
 
-        store.deleteBatch(first);
-        assertThat(store.findBatches(List.of(first.id()))).hasSize(1);
-
-        store.deleteBatch(second);
-        assertThat(store.changeBatch(BatchChange.of(second))).isFalse();
-        assertThat(store.listBatches(Set.of(), null, 10)).isEmpty();
-        assertThat(store.dueBatches(now, 10)).isEmpty();
-        assertThat(store.countBatches("owner")).isEmpty();
+        write("b", batch -> batch.checkAt = now.plusSeconds(30));
+        assertThat(tasks.prune(now.plusSeconds(60), 9)).isOne();
     }
 
     @Test
     void batchesAreFoundByTheirTimes() {
-        BatchRecord third = write(BatchChange.of(batch(BatchState.RUNNING, null, 3)));
-        BatchRecord first = write(BatchChange.of(batch(BatchState.RUNNING, null, 1)));
-        BatchRecord second = write(BatchChange.of(batch(BatchState.FAILED, null, 2)));
+        write("a", batch -> batch.checkAt = now.plusSeconds(2));
+        write("b", batch -> batch.state = BatchState.RUNNING);
+        write("c", batch -> batch.checkAt = now.plusSeconds(9));
 
-        assertThat(store.dueBatches(now, 10)).isEmpty();
-        assertThat(store.dueBatches(second.checkAt(), 10)).containsExactly(first, second);
-        assertThat(store.dueBatches(third.checkAt(), 1)).containsExactly(first);
-        assertThat(store.listBatches(Set.of(), null, 2)).containsExactly(third, second);
-        assertThat(store.listBatches(Set.of(BatchState.RUNNING), null, 9)).containsExactly(third, first);
-        assertThat(store.listBatches(Set.of(), new TaskQuery.Position(third.createdAt(), third.id()), 9))
-                .containsExactly(second, first);
+        assertThat(ids(store.due(now.plusSeconds(2), 9))).containsExactly("b", "a");
+        assertThat(ids(store.list(Set.of(), null, 2))).containsExactly("c", "b");
+        assertThat(ids(store.list(Set.of(BatchState.STAGING), new TaskQuery.Position(now, "c"), 9)))
+                .containsExactly("a");
     }
 
     @Test
-    void batchesAreCountedByTheirCurrentOwner() {
-        write(BatchChange.of(batch(BatchState.RUNNING, "a", 0)));
-        write(BatchChange.of(batch(BatchState.RUNNING, "a", 0)));
-        write(BatchChange.of(batch(BatchState.RUNNING, "b", 0)));
-        BatchRecord failed = write(BatchChange.of(batch(BatchState.FAILED, "a", 0)));
-        assertThat(store.countBatches("a")).isEqualTo(Map.of(BatchState.RUNNING, 2, BatchState.FAILED, 1));
+    void aBatchIsFoundByItsScheduleAndItsOuterBatchUntilItEnds() {
+        write("b", batch -> batch.parent = new Batch.Parent("p", 1, null, new BatchMember("outer", 0, false), "", now));
+        assertThat(store.hasUnfinished("p", "")).isTrue();
+        assertThat(store.hasUnfinished("p", "other")).isFalse();
 
-        write(BatchChange.of(new BatchRecord(failed.id(), 1, BatchState.FAILED, null, now, now, "")));
+        write("b", batch -> batch.endedAt = now);
+        assertThat(store.hasUnfinished("p", "")).isFalse();
+        assertThat(store.hasUnresolvedInnerBatches("outer")).isTrue();
 
-        assertThat(store.countBatches("a")).isEqualTo(Map.of(BatchState.RUNNING, 2));
+        write("b", batch -> batch.resolved = true);
+        assertThat(store.hasUnresolvedInnerBatches("outer")).isFalse();
     }
 
-    private static String newId() {
-        return BatchIds.PREFIX + UUID.randomUUID().toString().replace("-", "").substring(0, 24);
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "state = 'DONE'",
+                "version = -1",
+                "created_at = '1900-01-01 00:00:00'",
+                "check_at = '1900-01-01 00:00:00'"
+            })
+    void aCorruptBatchIsQuarantinedAndHidesNoOtherBatch(String damage) {
+        write("corrupt", batch -> batch.checkAt = now.minusSeconds(1));
+        withChildren("intact");
+        jdbc.update("UPDATE ha_batch SET " + damage + " WHERE id = 'corrupt'");
+
+        assertThat(store.due(now, 1).get(0).quarantined).isTrue();
+        assertThat(ids(store.due(now, 1))).containsExactly("intact");
+        assertThat(ids(store.withProblem(9))).containsExactly("corrupt");
+        assertThat(tasks.counts().unreadable()).isOne();
     }
 
-    private BatchRecord batch(BatchState state, @Nullable String owner, int seconds) {
-        return new BatchRecord(newId(), 0, state, owner, now.plusSeconds(seconds), now.plusSeconds(seconds), TEXT);
-    }
+    @Test
+    void theBatchesOfAnotherClusterAreNotRead() {
+        withChildren("b", TaskState.STAGED);
+        List.of("ha_task", "ha_batch").forEach(table -> jdbc.update("UPDATE " + table + " SET cluster = 'bank'"));
 
-    private BatchRecord released(int children) {
-        BatchRecord batch = batch(BatchState.RUNNING, null, 0);
-        return write(BatchChange.of(batch).withSubmitted(children(batch, children)));
-    }
-
-    private List<TaskRecord> children(BatchRecord batch, int count) {
-        return IntStream.range(0, count)
-                .mapToObj(i -> task(BatchIds.child(batch.id(), i)))
-                .toList();
-    }
-
-    private TaskRecord task(String id) {
-        return TaskRecord.submitted(id, "part", "()", "[]", now, "n1", null, Duration.ZERO, null, 1);
-    }
-
-    private TaskRecord find(BatchRecord batch, int index) {
-        return store.find(List.of(BatchIds.child(batch.id(), index))).get(0);
-    }
-
-    private TaskRecord running(BatchRecord batch, int index) {
-        return find(batch, index).claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
-    }
-
-    private void replace(TaskRecord changed) {
-        assertThat(TestWrites.write(store, changed)).isTrue();
-    }
-
-    private BatchRecord write(BatchChange change) {
-        assertThat(store.changeBatch(change)).isTrue();
-        return change.batch().withVersion(change.batch().version() + 1);
+        assertThat(store.find("b")).isEmpty();
+        assertThat(store.due(now, 9)).isEmpty();
+        assertThat(store.children("b", 0, 9)).isEmpty();
     }
 }

@@ -29,9 +29,7 @@ import org.hatask.internal.durable.Sealer;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.ChildCounts;
+import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskAttempt;
@@ -238,55 +236,80 @@ abstract class BoundedWorkConformanceTest {
         if (statistics == Statistics.WHILE_EMPTY) {
             analyze();
         }
-        insertBatches("due", 5, "RUNNING", "'few'", "n");
+        insertBatches("due", 5, "RUNNING", "'few'");
         insert("ha_task", "waiting", 5, "PENDING", Map.of());
         insert("ha_task_history", "plain", 5, "SUCCEEDED", Map.of("ended_at", "" + (NOW - 1000)));
         if (statistics == Statistics.WHILE_SMALL) {
             analyze();
         }
-        String batch = BatchIds.PREFIX + "0".repeat(24);
-        String child = "CONCAT('" + batch + ".', LPAD(CONCAT(%s, ''), 10, '0'))";
-        insert("ha_task", "", BACKLOG, "PENDING", Map.of("id", child.formatted("2 * n + 1")));
+        insert("ha_task", "PENDING", BACKLOG, "PENDING", Map.of("batch_id", "'due1'", "batch_index", "2 * n + 1"));
         insert(
                 "ha_task_history",
                 "",
                 BACKLOG,
                 "SUCCEEDED",
-                Map.of("batch_id", "'b'", "id", child.formatted("2 * n"), "ended_at", "n"));
-        insertBatches("finished", BACKLOG, "SUCCEEDED", "'many'", "" + TOMORROW);
-        insertBatches("overdue", BACKLOG, "RUNNING", "NULL", "n + 100");
+                Map.of("batch_id", "'due1'", "batch_index", "2 * n", "ended_at", "n"));
+        insert(
+                "ha_task_history",
+                "done",
+                BACKLOG,
+                "SUCCEEDED",
+                Map.of("batch_id", "'done'", "batch_index", "n", "ended_at", "n"));
+        insertBatches("finished", BACKLOG, "SUCCEEDED", "'many'");
+        insertBatches("overdue", BACKLOG, "RUNNING", "NULL");
         if (statistics == Statistics.CURRENT) {
             analyze();
         }
 
-        measure("count of children", 1000, store -> assertThat(store.countChildren(batch, 1000, 1200))
-                .isEqualTo(new ChildCounts(100, 100, 0, 0)));
-        measure("no due batch", 50, store -> assertThat(store.dueBatches(Instant.EPOCH, 20))
+        measure("page of children", 1500, store -> assertThat(store.batches().children("due1", 1000, 200))
+                .hasSize(200));
+        measure("no due batch", 50, store -> assertThat(store.batches().due(Instant.EPOCH, 20))
                 .isEmpty());
-        measure("due batches", 200, store -> assertThat(store.dueBatches(store.now(), 20))
+        measure("due batches", 200, store -> assertThat(
+                        store.batches().due(store.now().plus(Duration.ofDays(2)), 20))
                 .hasSize(20));
-        TaskQuery.Position middle = new TaskQuery.Position(Instant.ofEpochMilli(BACKLOG / 2), "x");
-        measure("later page of batches", 400, store -> assertThat(store.listBatches(Set.of(), middle, 20))
+        TaskQuery.Position middle = new TaskQuery.Position(Instant.ofEpochSecond(86_400 + BACKLOG / 2), "x");
+        measure("later page of batches", 400, store -> assertThat(
+                        store.batches().list(Set.of(), middle, 20))
                 .hasSize(20));
         measure("batches in a rare state", 50, store -> assertThat(
-                        store.listBatches(Set.of(BatchState.FAILED), null, 20))
+                        store.batches().list(Set.of(BatchState.FAILED), null, 20))
                 .isEmpty());
-        measure("batches of an owner", 100, store -> assertThat(store.countBatches("few"))
-                .isEqualTo(Map.of(BatchState.RUNNING, 5)));
+        measure("inner batches", 100, store -> assertThat(store.batches().hasUnresolvedInnerBatches("many"))
+                .isFalse());
+        measure("batches of a schedule", 100, store -> assertThat(
+                        store.batches().hasUnfinished("mail", ""))
+                .isFalse());
+        measure("stuck batches", 50, store -> assertThat(store.batches().withProblem(3))
+                .isEmpty());
         measure("prune behind children", 200, store -> assertThat(store.prune(store.now(), 50))
                 .isEqualTo(5));
-        List<String> children =
-                IntStream.range(0, 100).mapToObj(i -> BatchIds.child(batch, i)).toList();
-        measure("deletion of children", 1000, store -> assertThat(store.changeBatch(
-                        BatchChange.of(store.findBatches(List.of("due1")).get(0))
-                                .withDeletedTasks(children)))
-                .isTrue());
+        measure("deletion of children", 1000, store -> store.batches()
+                .deleteSome(new Batch("done", Instant.EPOCH), 100));
         softly.assertAll();
     }
 
-    private void insertBatches(String prefix, int count, String state, String owner, String checkAt) {
-        jdbc.execute("INSERT INTO ha_task_batch SELECT 'shop', CONCAT('%s', n), 1, '%s', %s, n, %s, '', NULL FROM %s"
-                .formatted(prefix, state, owner, checkAt, numbers(count)));
+    /** Inserts batches of one schedule that are due tomorrow, so that they do not delay the retention. */
+    private void insertBatches(String prefix, int count, String state, String outer) {
+        Batch template = new Batch(prefix, Instant.ofEpochSecond(86_400));
+        template.state = BatchState.valueOf(state);
+        template.parent = new Batch.Parent("mail", 1, null, null, "", null);
+        template.resolved = true;
+        template.endedAt = template.createdAt;
+        template.checkAt = Instant.now().plus(Duration.ofDays(1));
+        try (JdbcTaskStore store = new JdbcTaskStore(dataSource, JdbcTaskStoreConformanceTest.settings())) {
+            store.batches().write(template);
+        }
+        String columns = String.join(", ", BatchColumns.WRITTEN);
+        String later =
+                database == Database.MYSQL ? "created_at + INTERVAL n SECOND" : "created_at + n * INTERVAL '1' SECOND";
+        jdbc.execute(
+                "INSERT INTO ha_batch (cluster, id, version, %s) SELECT cluster, CONCAT(id, n), 1, %s FROM ha_batch, %s WHERE id = '%s'"
+                        .formatted(
+                                columns,
+                                columns.replace("outer_id", outer).replace("created_at", later),
+                                numbers(count),
+                                prefix));
     }
 
     private void insertKeyed(String prefix, int count, String keyHash) {
@@ -391,7 +414,7 @@ abstract class BoundedWorkConformanceTest {
                 .script(database, 1)
                 .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
-        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate", "ha_task_batch")
+        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate", "ha_batch")
                 .forEach(this::disableAutomaticStatistics);
     }
 

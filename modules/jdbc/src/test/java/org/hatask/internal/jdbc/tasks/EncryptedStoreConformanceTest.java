@@ -20,8 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
-import org.hatask.BatchState;
 import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
@@ -29,8 +29,9 @@ import org.hatask.internal.durable.KeyHash;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
-import org.hatask.internal.durable.model.BatchChange;
-import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.batch.Batch;
+import org.hatask.internal.durable.batch.BatchStore;
+import org.hatask.internal.durable.batch.Member;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -45,6 +46,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -76,19 +79,9 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         pool = JdbcTaskStoreConformanceTest.newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         open(Mode.ON, KEY);
-        Stream.of(
-                        "",
-                        "_history",
-                        "_key",
-                        "_checkpoint",
-                        "_progress",
-                        "_lane",
-                        "_signal",
-                        "_rate",
-                        "_batch",
-                        "_chunk",
-                        "_activity")
+        Stream.of("", "_history", "_key", "_checkpoint", "_progress", "_lane", "_signal", "_rate", "_activity")
                 .forEach(table -> jdbc.execute("DELETE FROM ha_task" + table));
+        jdbc.execute("DELETE FROM ha_batch");
         jdbc.execute("DELETE FROM ha_control");
         jdbc.execute("DELETE FROM ha_worker");
         store = openFirst(Mode.ON, KEY);
@@ -191,8 +184,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     private String dump() {
         String tables = jdbc.queryForList("SELECT * FROM ha_task ORDER BY id") + ""
                 + jdbc.queryForList("SELECT * FROM ha_task_history ORDER BY id")
-                + jdbc.queryForList("SELECT * FROM ha_task_batch ORDER BY id")
-                + jdbc.queryForList("SELECT * FROM ha_task_chunk ORDER BY id");
+                + jdbc.queryForList("SELECT * FROM ha_batch ORDER BY id");
         return tables
                 + Pattern.compile("(?:[A-Za-z0-9+/]{4}){6,}+")
                         .matcher(tables)
@@ -353,40 +345,56 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         }
     }
 
-    /** Stores a due batch whose details and whose chunks 0 and 1 are the secret. */
-    private static BatchRecord stageSecret(TaskStore to, String id) {
-        BatchRecord batch = new BatchRecord(id, 0, BatchState.STAGING, null, to.now(), Instant.EPOCH, SECRET);
-        assertThat(to.changeBatch(BatchChange.of(batch).withChunks(Map.of(0, SECRET, 1, SECRET))))
-                .isTrue();
-        return batch.withVersion(1);
+    private static void storeBatch(TaskStore to, String id) {
+        Batch batch = new Batch(id, Instant.EPOCH);
+        batch.newTasks.add(BatchConformanceTest.child(id, 0, TaskState.PENDING, to.now()));
+        assertThat(to.batches().write(batch)).isTrue();
     }
 
     @Test
-    void batchesAndChunksAreEncryptedAndFollowAChangeOfTheKey() {
-        BatchRecord old = stageSecret(open(Mode.ON, OLD), "old");
-        assertThat(dump()).doesNotContain(SECRET);
-        BatchRecord plain = stageSecret(open(Mode.OFF), "plain");
-        assertThat(store.dueBatches(store.now(), 10)).isEmpty();
+    void batchesFollowAChangeOfTheKey() {
+        storeBatch(open(Mode.ON, OLD), "old");
+        storeBatch(open(Mode.OFF), "plain");
+        assertThat(store.batches().due(store.now(), 10)).isEmpty();
         assertThat(store.counts().unreadable()).isEqualTo(2);
-        assertThatThrownBy(() -> store.chunk("old", 0)).hasMessageContaining("ha.security.accepted-keys");
+        assertThat(store.batches().children("old", 0, 1))
+                .extracting(Member::state)
+                .containsExactly(TaskState.PENDING);
 
         scan(open(Mode.ACCEPT_UNENCRYPTED, KEY, OLD));
 
-        assertThat(dump()).doesNotContain(SECRET);
-        assertThat(store.dueBatches(store.now(), 10)).containsExactlyInAnyOrder(old, plain);
-        assertThat(store.chunk("old", 0)).contains(SECRET);
-        assertThat(store.chunk("plain", 1)).contains(SECRET);
+        assertThat(store.batches().due(store.now(), 10)).hasSize(2).noneMatch(batch -> batch.quarantined);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "id = 'two'",
+                "state = 'SUCCEEDED'",
+                "then_id = 'x'",
+                "total = 1",
+                "settled_succeeded = 1",
+                "seal = ''"
+            })
+    void aChangedBatchIsQuarantined(String change) {
+        storeBatch(store, "one");
+        jdbc.update("UPDATE ha_batch SET " + change);
+
+        assertThat(store.batches().find(List.of("one", "two")).get(0).quarantined)
+                .isTrue();
+        assertThat(store.counts().unreadable()).isOne();
     }
 
     @Test
-    void aBatchOrChunkThatWasMovedIsNotRead() {
-        stageSecret(store, "one");
-        jdbc.update("UPDATE ha_task_batch SET id = 'two'");
-        jdbc.update("UPDATE ha_task_chunk SET id = 'one/2' WHERE id = 'one/1'");
+    void aForgedSuccessOfAChildCountsAsAFailure() {
+        storeBatch(store, "b");
+        BatchStore batches = store.batches();
+        store.change("b0", task -> Transitions.cancel(task, store.now()));
+        jdbc.update("UPDATE ha_task_history SET state = 'SUCCEEDED'");
 
-        assertThat(store.findBatches(List.of("two"))).isEmpty();
-        assertThat(store.counts().unreadable()).isOne();
-        assertThat(store.chunk("one", 2)).isEmpty();
+        assertThatThrownBy(() -> batches.authenticate("b", batches.children("b", 0, 1)))
+                .hasMessageContaining("cannot be authenticated");
+        assertThat(batches.children("b", 0, 1)).extracting(Member::state).containsExactly(TaskState.FAILED);
     }
 
     @Test

@@ -3,7 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import org.hatask.internal.jdbc.Database;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
-class H2BatchTest extends JdbcBatchConformanceTest {
+class H2BatchTest extends BatchConformanceTest {
 
     H2BatchTest() {
         super(

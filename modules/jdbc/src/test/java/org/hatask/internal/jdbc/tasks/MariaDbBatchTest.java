@@ -8,7 +8,7 @@ import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
 @Proof
-class MariaDbBatchTest extends JdbcBatchConformanceTest {
+class MariaDbBatchTest extends BatchConformanceTest {
 
     MariaDbBatchTest(DatabaseServer server) {
         super(Database.MYSQL, server.dataSource(""));

@@ -8,7 +8,7 @@ import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.MYSQL)
 @Proof
-class MySqlBatchTest extends JdbcBatchConformanceTest {
+class MySqlBatchTest extends BatchConformanceTest {
 
     MySqlBatchTest(DatabaseServer server) {
         super(Database.MYSQL, server.dataSource(""));

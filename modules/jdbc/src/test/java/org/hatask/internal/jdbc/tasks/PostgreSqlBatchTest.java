@@ -6,7 +6,7 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
-class PostgreSqlBatchTest extends JdbcBatchConformanceTest {
+class PostgreSqlBatchTest extends BatchConformanceTest {
 
     PostgreSqlBatchTest(DatabaseServer server) {
         super(Database.POSTGRESQL, server.dataSource(""));

@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.durable.batch;
 
 import java.time.Duration;
 import java.util.Map;
@@ -6,8 +6,6 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.hatask.BatchState;
-import org.hatask.internal.durable.model.BatchIds;
-import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,19 +24,19 @@ final class CancellingBatches {
     /** The batch states that were read since the given time. All entries expire together, so that finished batches need no removal. */
     private record Cache(long since, Map<String, Seen> batches) {}
 
-    private final TaskStore store;
+    private final BatchStore store;
     private final LongSupplier nanoTime;
     private volatile Cache cache;
 
-    CancellingBatches(TaskStore store, LongSupplier nanoTime) {
+    CancellingBatches(BatchStore store, LongSupplier nanoTime) {
         this.store = store;
         this.nanoTime = nanoTime;
         cache = new Cache(nanoTime.getAsLong(), new ConcurrentHashMap<>());
     }
 
-    /** Returns whether the batch of this task, or a batch that encloses that batch, is being cancelled. */
-    boolean contains(String taskId) {
-        String id = BatchIds.batchOf(taskId).orElse(null);
+    /** Returns whether this batch, or a batch that encloses it, is being cancelled. */
+    boolean contains(String batchId) {
+        String id = batchId;
         for (int depth = 0; id != null && depth < MAX_DEPTH; depth++) {
             Seen seen = lookUp(id);
             if (seen.isCancelling()) {
@@ -60,9 +58,9 @@ final class CancellingBatches {
     }
 
     private Seen read(String id) {
-        Optional<Batch> batch = Batch.find(store, id);
+        Optional<Batch> batch = store.find(id);
         return new Seen(
                 batch.filter(found -> found.state == BatchState.CANCELLING).isPresent(),
-                batch.flatMap(Batch::outer).orElse(null));
+                batch.flatMap(Batch::outerId).orElse(null));
     }
 }

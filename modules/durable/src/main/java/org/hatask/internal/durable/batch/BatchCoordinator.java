@@ -1,4 +1,4 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.durable.batch;
 
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -9,7 +9,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import org.hatask.internal.durable.model.BatchRecord;
+import org.hatask.internal.durable.PeriodicJob;
+import org.hatask.internal.durable.TaskStoreMonitor;
+import org.hatask.internal.durable.TaskSupervisor;
 import org.hatask.internal.durable.model.TaskStore;
 
 /**
@@ -28,7 +30,7 @@ final class BatchCoordinator {
     private static final Duration MAX_PAUSE = Duration.ofMillis(500);
 
     private final TaskStore store;
-    private final Predicate<BatchRecord> step;
+    private final Predicate<Batch> step;
     private final ScheduledExecutorService thread;
     private final PeriodicJob poll;
     private final PeriodicJob requestedChecks;
@@ -43,10 +45,7 @@ final class BatchCoordinator {
 
     /** @param step see {@link BatchSteps#advance} */
     BatchCoordinator(
-            TaskStore store,
-            Predicate<BatchRecord> step,
-            ScheduledExecutorService thread,
-            TaskStoreMonitor storeMonitor) {
+            TaskStore store, Predicate<Batch> step, ScheduledExecutorService thread, TaskStoreMonitor storeMonitor) {
         this.store = store;
         this.step = step;
         this.thread = thread;
@@ -56,7 +55,7 @@ final class BatchCoordinator {
     }
 
     void start() {
-        poll.scheduleEvery(BatchSteps.MIN_CHECK_INTERVAL);
+        poll.scheduleEvery(Batch.MIN_CHECK_INTERVAL);
     }
 
     /** Requests a check of the batch with this id. Does not block. */
@@ -68,16 +67,11 @@ final class BatchCoordinator {
     }
 
     private void poll() {
-        List<BatchRecord> due = store.dueBatches(store.now(), BATCHES_PER_ROUND);
+        List<Batch> due = store.batches().due(store.now(), BATCHES_PER_ROUND);
         advance(due);
-        // Batches that only wait must not keep this thread busy, but a backlog of markers or of old batches must
-        // shrink.
+        // Batches that only wait must not keep this thread busy, but a backlog of old batches must shrink.
         if (due.size() == BATCHES_PER_ROUND
-                && due.stream()
-                                .filter(batch -> batch.id().endsWith(Batch.MARKER)
-                                        || batch.state().isFinished())
-                                .count()
-                        > BATCHES_PER_ROUND / 2) {
+                && due.stream().filter(batch -> batch.state.isFinished()).count() > BATCHES_PER_ROUND / 2) {
             poll.runSoon();
         }
     }
@@ -109,15 +103,15 @@ final class BatchCoordinator {
     private void advanceSome(Set<String> ids) {
         List<String> some = ids.stream().limit(BATCHES_PER_ROUND).toList();
         some.forEach(ids::remove);
-        advance(some.isEmpty() ? List.of() : store.findBatches(some));
+        advance(store.batches().find(some));
     }
 
-    private void advance(List<BatchRecord> batches) {
+    private void advance(List<Batch> batches) {
         TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
-        for (BatchRecord batch : batches) {
+        for (Batch batch : batches) {
             steps.run(() -> {
                 if (step.test(batch)) {
-                    continuing.add(batch.id());
+                    continuing.add(batch.id);
                 }
             });
         }

@@ -1,11 +1,10 @@
-package org.hatask.internal.durable;
+package org.hatask.internal.durable.batch;
 
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -14,7 +13,6 @@ import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.hatask.BatchResult;
@@ -23,7 +21,8 @@ import org.hatask.BatchStatus;
 import org.hatask.HaException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.model.BatchIds;
+import org.hatask.internal.durable.RecordedCall;
+import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -34,17 +33,13 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /** The argument of a {@code then} task. The counts come from the task's record, and the parts from the store. Thread-safe. */
-final class StoredBatchResult implements BatchResult {
-
-    private static final int FIRST_PAGE = 16;
-    private static final int MAX_PAGE = 500;
-    private static final int PAGE_CHARACTERS = 4 << 20;
+public final class StoredBatchResult implements BatchResult {
 
     /** The stored form. */
     record Counts(
             String id,
             int round,
-            int indexes,
+
             long succeeded,
             long failed,
             long cancelled,
@@ -68,7 +63,7 @@ final class StoredBatchResult implements BatchResult {
     }
 
     /** Returns whether a task can be a {@code then} task. */
-    static boolean canReceive(TaskDefinition task) {
+    public static boolean canReceive(TaskDefinition task) {
         return task.isDurable()
                 && (task.parameterTypes().isEmpty()
                         || task.parameterTypes().equals(List.of(BatchResult.class))
@@ -78,9 +73,8 @@ final class StoredBatchResult implements BatchResult {
     static String argumentOf(Batch batch) {
         BatchStatus status = batch.status();
         return TaskJson.toJson(new Counts(
-                batch.id(),
+                batch.id,
                 batch.round,
-                batch.size.indexes(),
                 status.succeeded(),
                 status.failed(),
                 status.cancelled(),
@@ -191,12 +185,12 @@ final class StoredBatchResult implements BatchResult {
         return StreamSupport.stream(new Pages(), false);
     }
 
-    /** Reads the children. A page is as large as the sizes of the earlier children allow. */
+    /** Reads the children page by page. */
     private final class Pages extends Spliterators.AbstractSpliterator<ChildOutcome> {
 
         private final Deque<ChildOutcome> page = new ArrayDeque<>();
         private int nextIndex;
-        private int largest = 1;
+        private boolean isExhausted;
         private long found;
         private long foundFailed;
 
@@ -206,7 +200,7 @@ final class StoredBatchResult implements BatchResult {
 
         @Override
         public boolean tryAdvance(Consumer<? super ChildOutcome> action) {
-            while (page.isEmpty() && nextIndex < counts.indexes()) {
+            while (page.isEmpty() && !isExhausted) {
                 readPage();
             }
             if (!page.isEmpty()) {
@@ -221,25 +215,21 @@ final class StoredBatchResult implements BatchResult {
         }
 
         private void readPage() {
-            int size = found == 0 ? FIRST_PAGE : Math.max(1, Math.min(MAX_PAGE, PAGE_CHARACTERS / largest));
-            int end = Math.min(counts.indexes(), nextIndex + size);
-            List<TaskRecord> children = store.find(IntStream.range(nextIndex, end)
-                    .mapToObj(i -> BatchIds.child(id(), i))
-                    .toList());
-            Map<String, Batch> inner =
-                    Batch.findAll(
-                                    store,
-                                    children.stream()
-                                            .map(TaskRecord::id)
-                                            .map(Batch::idFor)
-                                            .toList())
-                            .stream()
-                            .collect(Collectors.toMap(Batch::id, batch -> batch));
-            nextIndex = end;
-            children.stream().sorted(Comparator.comparing(TaskRecord::id)).forEach(child -> {
-                ChildOutcome outcome = outcomeOf(child, child, inner.get(Batch.idFor(child.id())));
-                String result = outcome.last().result();
-                largest = Math.max(largest, child.arguments().length() + (result == null ? 0 : result.length()));
+            BatchStore batches = store.batches();
+            List<Member> members = batches.loadable(batches.children(id(), nextIndex, BatchSweeps.PAGE));
+            isExhausted = members.isEmpty();
+            Map<String, TaskRecord> children = store.find(Member.ids(members, any -> true)).stream()
+                    .collect(Collectors.toMap(TaskRecord::id, task -> task));
+            members.forEach(member -> {
+                nextIndex = member.index() + 1;
+                TaskRecord child = children.get(member.id());
+                if (child == null) {
+                    return;
+                }
+                ChildOutcome outcome = outcomeOf(
+                        child,
+                        child,
+                        member.inner() == null ? null : batches.find(child.id()).orElse(null));
                 found++;
                 foundFailed += outcome.state() == TaskState.FAILED || outcome.state() == TaskState.PARKED ? 1 : 0;
                 page.add(outcome);
@@ -254,9 +244,9 @@ final class StoredBatchResult implements BatchResult {
         if (inner.state == BatchState.CANCELLED || !inner.state.isFinished()) {
             return new ChildOutcome(child, inner.state.isFinished() ? TaskState.CANCELLED : TaskState.RUNNING, last);
         }
-        return store.find(List.of(inner.thenId())).stream()
-                .map(next -> outcomeOf(
-                        child, next, Batch.find(store, Batch.idFor(next.id())).orElse(null)))
+        return store.find(List.of(inner.thenId)).stream()
+                .map(next ->
+                        outcomeOf(child, next, store.batches().find(next.id()).orElse(null)))
                 .findFirst()
                 .orElse(new ChildOutcome(child, TaskState.FAILED, last));
     }

@@ -1,0 +1,163 @@
+package org.hatask.internal.durable.batch;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.hatask.TaskContext;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.AttemptJournal;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.execute.Children;
+import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+
+/** Tracks the parents that stage children on this node. Thread-safe. */
+public final class BatchParents implements Children.Factory {
+
+    private final TaskStore tasks;
+    private final ThenTasks thenTasks;
+    private final CallerContext callerContext;
+    private final Consumer<String> wake;
+    private final Set<BatchStaging> active = ConcurrentHashMap.newKeySet();
+
+    /** The staging of the call of {@link org.hatask.HaTasks#batch} on the current thread. */
+    private final ThreadLocal<@Nullable BatchStaging> block = new ThreadLocal<>();
+
+    /** The attempts in which such calls are running. */
+    private final Map<BatchStaging, TaskContext> attemptsOfBlocks = new ConcurrentHashMap<>();
+
+    /** @param wake requests a check of the batch with this id */
+    BatchParents(TaskStore tasks, ThenTasks thenTasks, CallerContext callerContext, Consumer<String> wake) {
+        this.tasks = tasks;
+        this.thenTasks = thenTasks;
+        this.callerContext = callerContext;
+        this.wake = wake;
+    }
+
+    @Override
+    public Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal) {
+        if (!(journal instanceof AttemptJournal stored)) {
+            Batch.Parent parent = new Batch.Parent(task.name(), attempt.attempt(), incarnation(), null, null, null);
+            return start(attempt.taskId(), parent, task.then(), null, attempt::isCancelled);
+        }
+        TaskRecord record = stored.record();
+        String scheduleId = record.schedule() == null ? null : record.schedule().scheduleId();
+        Batch.Parent parent = new Batch.Parent(
+                task.name(),
+                record.attempt(),
+                null,
+                record.batch(),
+                scheduleId,
+                attempt.scheduledTime().orElse(null));
+        BatchStaging staging = start(record.id(), parent, task.then(), stored, attempt::isCancelled);
+        stored.stageWith(staging);
+        return staging;
+    }
+
+    private String incarnation() {
+        return thenTasks.cluster().view().self().incarnation();
+    }
+
+    private BatchStaging start(
+            String id,
+            Batch.Parent parent,
+            @Nullable String then,
+            @Nullable AttemptJournal journal,
+            BooleanSupplier isStopped) {
+        TaskRecord staged =
+                then == null ? null : thenTasks.staged(id, then, callerContext.captureForStore(then), tasks.now());
+        Runnable guard = journal == null ? () -> {} : journal::guardTransaction;
+        BatchStaging staging = new BatchStaging(tasks, id, parent, staged, guard, isStopped, closed -> {
+            active.remove(closed);
+            if (!parent.isStored()) {
+                wake.accept(id);
+            }
+        });
+        active.add(staging);
+        try {
+            staging.open(journal == null ? 0 : journal.checkpointChildren());
+            return staging;
+        } catch (RuntimeException e) {
+            staging.close();
+            throw e;
+        }
+    }
+
+    /** Implements {@link org.hatask.HaTasks#batch}. */
+    public String submit(String then, Runnable submissions) {
+        BatchStaging enclosing = bound();
+        if (enclosing != null) {
+            throw new IllegalStateException(
+                    "HaTasks.batch(…) was called while batch " + enclosing.id() + " collects its children, and"
+                            + " nothing is submitted. For a nested batch, submit a child that has @HaTask(then = …).");
+        }
+        Batch.Parent parent = new Batch.Parent(null, 1, incarnation(), null, null, null);
+        BatchStaging staging = start(thenTasks.ids().get(), parent, then, null, () -> true);
+        // The context of a @MasterOnly bean is shared by unrelated threads.
+        TaskContext.find()
+                .filter(context -> !context.isMasterOnly())
+                .ifPresent(attempt -> attemptsOfBlocks.put(staging, attempt));
+        block.set(staging);
+        try {
+            submissions.run();
+            staging.seal();
+            return staging.id();
+        } finally {
+            block.remove();
+            attemptsOfBlocks.remove(staging);
+            staging.close();
+        }
+    }
+
+    /** Returns the staging that receives the submissions of the current thread, or null. */
+    public @Nullable BatchStaging current() {
+        BatchStaging bound = bound();
+        if (bound != null || attemptsOfBlocks.isEmpty()) {
+            return bound;
+        }
+        TaskContext context = TaskContext.find().orElse(null);
+        List<BatchStaging> ofAttempt = attemptsOfBlocks.entrySet().stream()
+                .filter(each -> each.getValue().equals(context))
+                .map(Map.Entry::getKey)
+                .toList();
+        return ofAttempt.size() == 1 ? ofAttempt.get(0) : null;
+    }
+
+    private @Nullable BatchStaging bound() {
+        return Children.current() instanceof BatchStaging inTask && inTask.collects() && block.get() == null
+                ? inTask
+                : block.get();
+    }
+
+    /** Returns whether the parent of a batch, which is not a stored task, may still be running. */
+    boolean mayBeRunning(Batch batch) {
+        if (incarnation().equals(batch.parent.incarnation())) {
+            return active.stream().anyMatch(staging -> staging.id().equals(batch.id));
+        }
+        return tasks.now().isBefore(batch.changedAt.plusSeconds(10))
+                || thenTasks.cluster().view().members().stream()
+                        .anyMatch(node -> node.incarnation().equals(batch.parent.incarnation()));
+    }
+
+    /** Returns the reason why a command cannot apply to this task, if the task is staged. */
+    public Optional<String> explainUnreleased(String taskId) {
+        // The store does not see the children that the transaction of the current thread has inserted.
+        boolean isStaged = active.stream().anyMatch(staging -> staging.isBuffered(taskId))
+                || tasks.batches()
+                        .member(taskId)
+                        .map(task -> task.state() == TaskState.STAGED)
+                        .orElseGet(() -> current() != null && tasks.joinsTransaction());
+        return isStaged
+                ? Optional.of(
+                        "Task " + taskId
+                                + " is not changed, because its batch has not released the task yet. Try again after the release, or cancel the batch or its parent.")
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,249 @@
+package org.hatask.internal.durable.batch;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.hatask.BatchState;
+import org.hatask.BatchStatus;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.OneLine;
+import org.hatask.spi.StoreUnavailableException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Defines the state machine of a batch. A <em>step</em> reads a batch and a bounded part of its tasks, and stores its decision in one
+ * {@link BatchStore#write}. Any node may make any step at any time: of several steps from the same version, only one is stored. Stateless.
+ *
+ * @param parentMayBeRunning see {@link BatchParents#mayBeRunning}
+ * @param announce receives the name of each task that a step has stored
+ */
+record BatchSteps(
+        TaskStore tasks,
+        BatchStore store,
+        BatchSweeps sweeps,
+        ThenTasks thenTasks,
+        Duration retention,
+        Predicate<Batch> parentMayBeRunning,
+        Consumer<String> announce) {
+
+    private static final Logger log = LoggerFactory.getLogger(BatchSteps.class);
+
+    /** The minimum retention of an abandoned batch, whose transaction may still commit. */
+    private static final Duration ABANDONED_RETENTION = Duration.ofDays(1);
+
+    /** The pause after which the deletion of a batch that is still needed is tried again. */
+    private static final Duration DELETION_PAUSE = Duration.ofHours(1);
+
+    /** Makes one step. Returns whether another step of this batch should follow at once. */
+    boolean advance(Batch batch) {
+        try {
+            return !batch.quarantined && stepAndStore(batch, tasks.now());
+        } catch (StoreUnavailableException e) {
+            throw e;
+        } catch (RuntimeException e) {
+            // If another node has caused the exception with a concurrent step, the version has changed.
+            store.find(batch.id)
+                    .filter(stored -> stored.version == batch.version)
+                    .ifPresent(stored -> postpone(stored, e));
+            return false;
+        }
+    }
+
+    private void postpone(Batch batch, RuntimeException cause) {
+        boolean isNew = batch.problem == null;
+        batch.problem = OneLine.of(String.valueOf(cause.getMessage()));
+        batch.checkAt = nextCheck(batch, tasks.now());
+        if (store.write(batch) && isNew) {
+            log.warn(
+                    "Batch {} cannot advance, and is tried again every few seconds. If the cause is permanent, cancel the batch",
+                    batch,
+                    cause);
+        }
+    }
+
+    private boolean stepAndStore(Batch batch, Instant now) {
+        BatchStatus before = batch.status();
+        List<Tally> positions = List.of(batch.settled, batch.scanned);
+        batch.problem = null;
+        boolean hasMore = step(batch, now) || batch.sweep != null;
+        if (hasMore || !batch.status().equals(before)) {
+            batch.changedAt = now;
+        } else if (batch.checkAt.isAfter(now) && positions.equals(List.of(batch.settled, batch.scanned))) {
+            return false;
+        }
+        batch.checkAt = nextCheck(batch, now);
+        if (!store.write(batch)) {
+            return false;
+        }
+        batch.newTasks.forEach(task -> announce.accept(task.task()));
+        batch.storedChanges.forEach(change -> announce.accept(change.after().task()));
+        if (batch.state.isFinished() && !before.state().isFinished()) {
+            batch.outerId().ifPresent(sweeps.wake());
+        }
+        return hasMore;
+    }
+
+    /** A batch that has not changed for long is checked less often. The node on which a member finishes checks the batch at once. */
+    private Instant nextCheck(Batch batch, Instant now) {
+        Duration idle = Duration.between(batch.changedAt, now);
+        Duration interval;
+        if (!batch.state.isFinished() || batch.sweep != null || batch.problem != null) {
+            interval = Durations.min(idle.dividedBy(10), Batch.MAX_CHECK_INTERVAL);
+        } else if (batch.state == BatchState.ABANDONED) {
+            interval = Durations.min(idle, ABANDONED_RETENTION);
+        } else {
+            return expiry(batch).isAfter(now) ? expiry(batch) : now.plus(DELETION_PAUSE);
+        }
+        return now.plus(Collections.max(List.of(interval, Batch.MIN_CHECK_INTERVAL)));
+    }
+
+    private Instant expiry(Batch batch) {
+        Duration minimum = batch.state == BatchState.ABANDONED ? ABANDONED_RETENTION : Duration.ZERO;
+        return Objects.requireNonNull(batch.endedAt).plus(Collections.max(List.of(retention, minimum)));
+    }
+
+    private boolean step(Batch batch, Instant now) {
+        if (batch.reopensOuter) {
+            BatchMember parent = Objects.requireNonNull(batch.parent.outer());
+            sweeps.change(parent.batchId(), outer -> outer.reopen(batch.id, parent.index() != null, now));
+            batch.reopensOuter = false;
+            return true;
+        }
+        if (batch.sweep == null && batch.isUnreleased()) {
+            batch.moveTo(batch.parent.isStored() ? stateOfStoredParent(batch) : stateOfCall(batch), now);
+        }
+        Batch.Sweep sweep = batch.sweep;
+        if (sweep != null) {
+            // Shows the progress of a long sweep once a second.
+            if (batch.sweepIndex > 0 && now.getEpochSecond() != batch.changedAt.getEpochSecond()) {
+                count(batch);
+            }
+            sweeps.nextPage(batch, sweep, now);
+            return true;
+        }
+        boolean hasMore = false;
+        switch (batch.state) {
+            case RELEASING -> batch.startSweep(Batch.Sweep.RELEASE);
+            case RUNNING, CANCELLING -> hasMore = awaitChildren(batch, now);
+            case COMPLETING -> batch.moveTo(stateOfThen(batch), now);
+            case ABANDONED -> hasMore = count(batch) == BatchCounter.Result.MORE_TO_COUNT;
+            default -> {}
+        }
+        if (batch.state.isFinished() && !hasMore) {
+            checkFinished(batch, now);
+        }
+        return hasMore;
+    }
+
+    private BatchCounter.Result count(Batch batch) {
+        return new BatchCounter(store).count(batch);
+    }
+
+    /** A parent that is not stored records its success by inserting the staged {@code then} task. */
+    private BatchState stateOfCall(Batch batch) {
+        boolean mayBeRunning = parentMayBeRunning.test(batch);
+        if (!tasks.summaries(List.of(batch.thenId)).isEmpty()) {
+            return BatchState.RELEASING;
+        }
+        return mayBeRunning ? batch.state : BatchState.ABANDONED;
+    }
+
+    private BatchState stateOfStoredParent(Batch batch) {
+        TaskState state = store.member(batch.id).map(Member::state).orElse(TaskState.FAILED);
+        if (state == TaskState.SUCCEEDED) {
+            TaskRecord parent = BatchSweeps.load(tasks, List.of(batch.id)).get(0);
+            boolean hasStaged = parent.state() == state && parent.attempt() == batch.parent.attempt();
+            return hasStaged ? BatchState.RELEASING : BatchState.ABANDONED;
+        }
+        if (state == TaskState.CANCELLED && store.hasCommittedChildren(batch.id)) {
+            log.warn(
+                    "The parent of batch {} was cancelled after it had committed children. They are cancelled too. Submit them again if their work is needed",
+                    batch);
+            return BatchState.CANCELLING;
+        }
+        return state.isOpen() ? batch.state : BatchState.ABANDONED;
+    }
+
+    private boolean awaitChildren(Batch batch, Instant now) {
+        BatchCounter.Result result = count(batch);
+        boolean isCancelling = batch.state == BatchState.CANCELLING;
+        if (result == BatchCounter.Result.MORE_TO_COUNT) {
+            return true;
+        }
+        if (result == BatchCounter.Result.ALL_FINISHED
+                && (batch.round == 0 || stateOfThen(batch).isFinished())) {
+            if (!isCancelling) {
+                submitThen(batch, now);
+            }
+            batch.moveTo(isCancelling ? BatchState.CANCELLED : BatchState.COMPLETING, now);
+        } else if (isCancelling && !batch.checkAt.isAfter(now)) {
+            // A task may have been retried during the sweep, or an inner batch may have started.
+            batch.startSweep(Batch.Sweep.CANCEL);
+        } else if (!isCancelling && result == BatchCounter.Result.WAITS_FOR_RELEASE) {
+            // A direct call has no claim, so an attempt that has timed out can still commit children.
+            batch.startSweep(Batch.Sweep.RELEASE);
+        }
+        return false;
+    }
+
+    private void submitThen(Batch batch, Instant now) {
+        TaskRecord previous = BatchSweeps.load(tasks, List.of(batch.thenId)).get(0);
+        if (batch.round++ == 0) {
+            batch.deletedStagedTasks.add(previous.id());
+        } else {
+            // The new round supersedes a failure of the earlier one.
+            batch.changedTasks.add(previous.id());
+            batch.taskRule = task -> task.failedAt() == null ? task : Transitions.cancel(task, now);
+        }
+        TaskRecord then = thenTasks.next(batch, previous, now);
+        batch.thenId = then.id();
+        batch.newTasks.add(then);
+    }
+
+    /** Returns the state that the latest {@code then} task gives its batch. */
+    private BatchState stateOfThen(Batch batch) {
+        Optional<Member> then = store.member(batch.thenId);
+        store.authenticate(
+                batch.id, then.filter(task -> task.outcome().isFinal()).stream().toList());
+        return switch (then.map(Member::outcome).orElse(TaskState.FAILED)) {
+            case SUCCEEDED -> BatchState.SUCCEEDED;
+            case FAILED -> BatchState.FAILED;
+            case CANCELLED -> BatchState.CANCELLED;
+            default -> BatchState.COMPLETING;
+        };
+    }
+
+    private void checkFinished(Batch batch, Instant now) {
+        batch.resolved = !store.hasUnresolvedMembers(batch.id) && !store.hasUnresolvedInnerBatches(batch.id);
+        if (!batch.resolved && store.hasCommittedChildren(batch.id)) {
+            log.info(
+                    "Batch {} is {}, but a transaction has committed children. These children start now",
+                    batch,
+                    batch.state);
+            batch.startSweep(Batch.Sweep.RELEASE);
+        } else if (batch.resolved && !expiry(batch).isAfter(now) && !isNeeded(batch)) {
+            batch.startSweep(Batch.Sweep.DELETE);
+        }
+    }
+
+    /** Returns whether a retry of the parent may continue the batch, or the outer batch may read its result. */
+    private boolean isNeeded(Batch batch) {
+        if (batch.state == BatchState.ABANDONED) {
+            return store.member(batch.id)
+                    .filter(parent -> parent.state().isOpen() || parent.state() == TaskState.FAILED)
+                    .isPresent();
+        }
+        return batch.outerId().flatMap(store::find).isPresent();
+    }
+}

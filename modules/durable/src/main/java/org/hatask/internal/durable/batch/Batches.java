@@ -1,0 +1,215 @@
+package org.hatask.internal.durable.batch;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.BatchResult;
+import org.hatask.BatchState;
+import org.hatask.BatchStatus;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskStoreMonitor;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/** Connects batches to the rest of the engine, and reads and changes them for operators. Thread-safe. */
+public final class Batches {
+
+    /** The states of batches that have not finished. */
+    public static final Set<BatchState> UNFINISHED =
+            Stream.of(BatchState.values()).filter(state -> !state.isFinished()).collect(Collectors.toUnmodifiableSet());
+
+    private static final int MAX_STUCK = 3;
+
+    private final TaskStore tasks;
+    private final BatchStore store;
+    private final TaskRegistry registry;
+    private final ArgumentCodec codec;
+    private final BatchParents parents;
+    private final BatchSweeps sweeps;
+    private final BatchCoordinator coordinator;
+    private final CancellingBatches cancelling;
+    private volatile List<BatchStatus> stuck = List.of();
+
+    /**
+     * @param reserved the store with the connections of the worker
+     * @param ids supplies new task ids
+     */
+    public Batches(
+            TaskStore tasks,
+            TaskStore reserved,
+            TaskManager.DurableDependencies dependencies,
+            Duration retention,
+            Supplier<String> ids,
+            Consumer<String> announce,
+            ScheduledExecutorService thread,
+            TaskStoreMonitor storeMonitor) {
+        this.tasks = tasks;
+        store = tasks.batches();
+        registry = dependencies.registry().get();
+        codec = dependencies.codec();
+        ThenTasks thenTasks = new ThenTasks(registry, dependencies.cluster(), ids);
+        parents = new BatchParents(tasks, thenTasks, dependencies.executor().callerContext(), this::wake);
+        sweeps = new BatchSweeps(tasks, store, this::wake);
+        BatchSteps steps = new BatchSteps(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
+        coordinator = new BatchCoordinator(tasks, steps::advance, thread, storeMonitor);
+        cancelling = new CancellingBatches(reserved.batches(), System::nanoTime);
+    }
+
+    public void start() {
+        coordinator.start();
+    }
+
+    public BatchParents parents() {
+        return parents;
+    }
+
+    private void wake(String id) {
+        coordinator.wake(id);
+    }
+
+    /** Checks the batches that a stored change of this task may affect. Does not block. */
+    public void onChanged(TaskRecord task) {
+        if (task.batch() != null && !task.state().isOpen()) {
+            wake(task.batch().batchId());
+        }
+        if (task.attempt() > 0 && startsBatch(task.task())) {
+            wake(task.id());
+        }
+    }
+
+    public BatchResult readResult(TaskDefinition then, String argument) {
+        return new StoredBatchResult(then, argument, tasks, registry, codec);
+    }
+
+    /** Returns the change that skips a member of a cancelled batch, or postpones a run during the batch of the previous run; else null. */
+    public @Nullable UnaryOperator<TaskRecord> replacementStep(TaskRecord task) {
+        if (task.batch() != null && cancelling.contains(task.batch().batchId())) {
+            return record -> Transitions.skipRun(record, tasks.now());
+        }
+        ScheduledRun run = task.schedule();
+        boolean waits = run != null
+                && task.attempt() == 1
+                && registry.names(task.task()).stream().anyMatch(name -> store.hasUnfinished(name, run.scheduleId()));
+        return waits ? record -> Transitions.release(record, tasks.now().plus(Batch.MIN_CHECK_INTERVAL)) : null;
+    }
+
+    /** Changes a task that may run again. The change of a member is stored together with the reopening of its batch. */
+    public Optional<TaskChange> restart(String id, UnaryOperator<TaskRecord> rule) {
+        TaskRecord task = tasks.summaries(List.of(id)).stream().findFirst().orElse(null);
+        if (task == null
+                || task.batch() == null
+                || task.state().isOpen()
+                || !rule.apply(task).state().isOpen()) {
+            // A member that has failed since the read must not start again without its batch.
+            return tasks.change(id, stored -> {
+                TaskRecord changed = rule.apply(stored);
+                return stored.batch() != null
+                                && !stored.state().isOpen()
+                                && changed.state().isOpen()
+                        ? stored
+                        : changed;
+            });
+        }
+        return sweeps.change(task.batch().batchId(), batch -> {
+                    batch.reopen(id, !task.isThenTask(), tasks.now());
+                    batch.changedTasks.add(id);
+                    batch.taskRule = rule;
+                })
+                .map(batch -> batch.storedChanges.stream().findFirst())
+                .orElseGet(() -> tasks.change(id, rule));
+    }
+
+    /** Returns some batches whose steps fail, as of the last refresh. */
+    public List<BatchStatus> stuck() {
+        return stuck;
+    }
+
+    public void refreshStuck() {
+        stuck = store.withProblem(MAX_STUCK).stream().map(Batch::status).toList();
+    }
+
+    /** See {@link BatchStore#list}. */
+    public List<BatchStatus> list(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        return store.list(states, after, atMost).stream().map(Batch::status).toList();
+    }
+
+    public Optional<BatchStatus> find(String id) {
+        return store.find(id).map(Batch::status);
+    }
+
+    /** Returns whether the task starts a batch in this node's version of the application. */
+    public boolean startsBatch(String task) {
+        return registry.find(task).map(TaskDefinition::then).isPresent();
+    }
+
+    /** Returns the batch of each parent, in the same order. An element is null if its parent has no stored batch. */
+    public List<@Nullable BatchStatus> findByParents(List<String> taskIds) {
+        Map<String, BatchStatus> found = new HashMap<>();
+        store.find(taskIds).forEach(batch -> found.put(batch.id, batch.status()));
+        return taskIds.stream().<@Nullable BatchStatus>map(found::get).toList();
+    }
+
+    /**
+     * Starts to cancel the batch. Any node continues the cancellation.
+     *
+     * @return empty if there is no such batch
+     * @throws IllegalStateException if the batch is STAGING or finished; the message names the remedy
+     */
+    public Optional<BatchStatus> cancel(String id) {
+        return command(id, batch -> {
+            if (batch.state.isFinished()) {
+                throw new IllegalStateException(
+                        "Batch " + id + " is not cancelled, because it is already " + batch.state + ".");
+            }
+            if (batch.state == BatchState.STAGING) {
+                throw new IllegalStateException(
+                        "Batch " + id + " is not cancelled, because its parent has not finished."
+                                + " Cancel the parent, or try again later.");
+            }
+            batch.moveTo(BatchState.CANCELLING, tasks.now());
+        });
+    }
+
+    /**
+     * Starts to retry the failed and parked children, or the {@code then} task if only that has failed, also in inner batches.
+     * Any node continues the retries.
+     *
+     * @return empty if there is no such batch
+     * @throws IllegalStateException if the batch has no failure, or is cancelled or not released; the message gives the reason
+     */
+    public Optional<BatchStatus> retryFailed(String id) {
+        return command(id, batch -> {
+            if (!batch.allowsRetry()) {
+                throw new IllegalStateException("Batch " + id + " is not retried, because it is " + batch.state + "."
+                        + (batch.state == BatchState.ABANDONED ? " Retry its parent." : ""));
+            }
+            if (batch.state != BatchState.FAILED
+                    && batch.counts.failed() == 0
+                    && !store.hasUnresolvedInnerBatches(id)) {
+                throw new IllegalStateException("Batch " + id + " is not retried, because it has no failed parts.");
+            }
+            batch.startSweep(Batch.Sweep.RETRY);
+        });
+    }
+
+    private Optional<BatchStatus> command(String id, Consumer<Batch> change) {
+        return sweeps.change(id, change).map(Batch::status);
+    }
+}

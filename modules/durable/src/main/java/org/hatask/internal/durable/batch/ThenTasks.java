@@ -1,0 +1,61 @@
+package org.hatask.internal.durable.batch;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.function.Supplier;
+import org.hatask.TaskState;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.OnFailure;
+import org.hatask.internal.durable.RecordedCall;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.TaskDraft;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+
+/** Creates the records of {@code then} tasks. Stateless. */
+record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> ids) {
+
+    /** Returns a staged task, which has the caller's context but no argument yet. */
+    TaskRecord staged(String batchId, String name, String context, Instant now) {
+        TaskDefinition task = registry.find(name).orElseThrow();
+        return create(ids.get(), new RecordedCall(context, ""), now).edit(draft -> {
+            declare(draft, task);
+            draft.state = TaskState.STAGED;
+            draft.batch = new BatchMember(batchId, null, true);
+            draft.onFailure = OnFailure.describe(registry, task, OnFailure.currentTaskSkipsDefault());
+        });
+    }
+
+    /** Returns the task of the batch's current round, which follows the staged task or the task of the previous round. */
+    TaskRecord next(Batch batch, TaskRecord previous, Instant now) {
+        RecordedCall call = new RecordedCall(RecordedCall.of(previous).context(), StoredBatchResult.argumentOf(batch));
+        return create(batch.round == 1 ? previous.id() : ids.get(), call, now).edit(draft -> {
+            draft.task = previous.task();
+            draft.signature = previous.signature();
+            draft.maxAttempts = previous.maxAttempts();
+            draft.flow = previous.flow();
+            draft.onFailure = previous.onFailure();
+            draft.batch = new BatchMember(batch.id, null, false);
+            // The declaration of this node is preferred, because the version of the parent's node may no longer run.
+            registry.find(previous.task())
+                    .filter(StoredBatchResult::canReceive)
+                    .ifPresent(task -> declare(draft, task));
+        });
+    }
+
+    private TaskRecord create(String id, RecordedCall call, Instant now) {
+        String node = cluster.view().self().id();
+        return TaskRecord.submitted(id, "", "", call.text(), now, node, null, Duration.ZERO, null, 1);
+    }
+
+    /** Unless the task declares a priority, it overtakes all waiting tasks. */
+    private void declare(TaskDraft draft, TaskDefinition task) {
+        int priority = task.flow().priority();
+        draft.task = task.mostCommonName(cluster.view().members());
+        draft.signature = task.signature();
+        draft.maxAttempts = task.retry().maxAttempts();
+        draft.flow = new TaskFlow(null, priority == 0 ? TaskFlow.MAX_PRIORITY : priority, false, null);
+    }
+}

@@ -1,0 +1,355 @@
+package org.hatask.internal.jdbc.tasks;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.BatchState;
+import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.batch.Batch;
+import org.hatask.internal.durable.batch.BatchStore;
+import org.hatask.internal.durable.batch.Member;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the table of batches, and finds the members of a batch. Every write starts with the row of its batch, so the lock on
+ * that row orders the changes of a batch. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
+ */
+record BatchTable(TaskStoreConnections connections, TaskUpdates updates, CorruptRowQuarantine quarantine)
+        implements BatchStore {
+
+    private static final Logger log = LoggerFactory.getLogger(BatchTable.class);
+
+    private static final long LOADED_BYTES = 4 << 20;
+    private static final String CORRUPT = "Its row is corrupt. Repair the row, or delete it and submit the work again.";
+
+    /** No index matches this form, so the database uses the index of the other conditions. */
+    private static final String OWN = "{filter CONCAT(cluster, '') = {cluster}}";
+
+    private static final String READABLE = "{filter quarantined IS NOT TRUE AND {decryptable}}";
+    private static final String SELECT =
+            "SELECT id, version, quarantined, " + String.join(", ", BatchColumns.WRITTEN) + " FROM {batches} ";
+    private static final String INSERT =
+            """
+            INSERT INTO {batches} (cluster, id, version, %s) VALUES ({cluster}, :id, 1, :%s) {postgresql ON CONFLICT (id) DO NOTHING}
+            """.formatted(String.join(", ", BatchColumns.WRITTEN), String.join(", :", BatchColumns.WRITTEN));
+    private static final String UNCHANGED = " WHERE id = :id AND version = :version";
+    private static final String UPDATE = BatchColumns.WRITTEN.stream()
+            .map(name -> name + " = :" + name)
+            .collect(Collectors.joining(", ", "UPDATE {batches} SET version = version + 1, ", UNCHANGED));
+    private static final String QUARANTINE =
+            "UPDATE {batches} SET quarantined = TRUE, problem = :problem" + UNCHANGED + " AND quarantined = FALSE";
+    private static final String DUE = """
+            {first :atMost %s WHERE cluster = {cluster} AND check_at <= :until AND %%s ORDER BY {h2 cluster,} check_at}
+            """.formatted(SELECT + index("due"));
+    private static final String WITH_PROBLEM = """
+            {first :atMost %s WHERE problem >= '' AND %s AND {filter {decryptable}} ORDER BY problem}
+            """.formatted(SELECT + index("problem"), OWN);
+    private static final String NEWEST_IN_STATE = """
+            ({first :atMost %s WHERE cluster = {cluster} AND state = '%%s' %%s AND %s
+             ORDER BY {h2 cluster, state,} created_at DESC, id DESC})
+            """.formatted(SELECT + index("state"), READABLE);
+
+    private static final String MEMBER = """
+            SELECT id, batch_index, state, provisional,
+                CASE WHEN state = 'SUCCEEDED' THEN
+                    (SELECT CASE WHEN b.quarantined THEN 'FAILED' ELSE b.state END FROM {batches} b WHERE b.id = m.id) END AS inner_state
+            FROM (%s) m ORDER BY batch_index
+            """;
+    private static final String CHILDREN =
+            MEMBER.formatted(inBothTables("""
+            {first :atMost SELECT id, batch_index, state, provisional FROM {table} {byBatch}
+            WHERE batch_id = :id AND batch_index >= :first AND %s ORDER BY {h2 batch_id,} batch_index}
+            """.formatted(OWN)) + " ORDER BY batch_index LIMIT :atMost");
+    private static final String MEMBER_BY_ID = MEMBER.formatted(
+            inBothTables("SELECT id, batch_index, state, provisional FROM {table} WHERE id = :id AND " + OWN));
+    private static final String SIZES = inBothTables(
+            "SELECT id, OCTET_LENGTH(arguments) + COALESCE(OCTET_LENGTH(result), 0) FROM {table} {primaryKey} WHERE id IN (:ids)");
+
+    private static String index(String name) {
+        return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{indexPrefix}batch_" + name);
+    }
+
+    /** One statement reads both tables, so a task that moves between them is seen once. */
+    private static String inBothTables(String query) {
+        return "(" + query.replace("{table}", "{tasks}").replace("{byBatch}", "{index in_batch}") + ") UNION ALL ("
+                + query.replace("{table}", "{history}").replace("{byBatch}", "{index history_in_batch}") + ")";
+    }
+
+    @Override
+    public boolean write(Batch batch) {
+        if (batch.deletedStagedTasks.isEmpty() && batch.newTasks.isEmpty() && batch.changedTasks.isEmpty()) {
+            // Without a transaction, a node that freezes keeps no lock.
+            return connections.runReadCommitted(session -> writeRow(session, batch));
+        }
+        return connections.runInTransaction(session -> {
+            if (!writeRow(session, batch)) {
+                return false;
+            }
+            delete(session, "{tasks}", "state = 'STAGED'", batch.deletedStagedTasks);
+            new TaskInsertion(batch.newTasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+            // A cancellation is repeated, so it need not wait for a frozen node that has locked its task.
+            TaskUpdates.IfLocked ifLocked =
+                    batch.state == BatchState.CANCELLING ? TaskUpdates.IfLocked.SKIP : TaskUpdates.IfLocked.WAIT;
+            batch.storedChanges = updates.change(session, batch.changedTasks, ifLocked, batch.taskRule);
+            return true;
+        });
+    }
+
+    private boolean writeRow(SqlSession session, Batch batch) throws SQLException {
+        try {
+            return session.update(
+                            batch.version == 0 ? INSERT : UPDATE,
+                            BatchColumns.parameters(batch, connections.encryptedColumns()))
+                    > 0;
+        } catch (SQLException e) {
+            // MySQL's ON DUPLICATE KEY would not report an existing id: the drivers count found rows as changed.
+            if (batch.version == 0 && session.database() != Database.POSTGRESQL && SqlStates.isConstraintViolation(e)) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    private static int delete(SqlSession session, String table, String condition, List<String> ids)
+            throws SQLException {
+        // For a list of ids, the database may scan the table, and MySQL would then wait for other rows.
+        session.batch(
+                "DELETE FROM " + table + " WHERE id = :id AND {filter " + condition + "}", ids, id -> Map.of("id", id));
+        return ids.size();
+    }
+
+    @Override
+    public void deleteSome(Batch batch, int atMost) {
+        String unused = "state IN ('STAGED', 'FAILED', 'PARKED')";
+        List<String> finished = memberIds("{history} {index history_in_batch}", batch.id, "TRUE", atMost);
+        List<String> others = memberIds("{tasks} {index in_batch}", batch.id, unused, atMost);
+        connections.runInTransaction(session -> finished.isEmpty() && others.isEmpty()
+                ? session.update("DELETE FROM {batches}" + UNCHANGED, Map.of("id", batch.id, "version", batch.version))
+                : delete(session, "{history}", "TRUE", finished) + delete(session, "{tasks}", unused, others));
+    }
+
+    private List<String> memberIds(String table, String batchId, String condition, int atMost) {
+        String sql =
+                "{first :atMost SELECT id FROM %s WHERE batch_id = :id AND %s AND {filter %s} ORDER BY {h2 batch_id,} batch_index}";
+        return connections.query(
+                sql.formatted(table, OWN, condition), Map.of("id", batchId, "atMost", atMost), row -> row.getString(1));
+    }
+
+    @Override
+    public List<Batch> find(Collection<String> ids) {
+        String sql = SELECT + "WHERE id IN (:ids) AND {filter {decryptable}} AND " + OWN;
+        return SqlSession.partition(ids.stream().filter(OneLine::isClean).toList()).stream()
+                .flatMap(part -> select(sql, Map.of("ids", part)).stream())
+                .toList();
+    }
+
+    @Override
+    public List<Batch> due(Instant until, int atMost) {
+        return select(DUE.formatted(READABLE), Map.of("until", until, "atMost", atMost));
+    }
+
+    /** Returns a time before which finished tasks may be deleted. A parent must stay until its batch has been checked. */
+    Instant limitPruning(Instant endedBefore) {
+        List<Batch> due = due(endedBefore.plus(Batch.MAX_CHECK_INTERVAL), 1);
+        return due.isEmpty() ? endedBefore : due.get(0).checkAt.minus(Batch.MAX_CHECK_INTERVAL);
+    }
+
+    /** Counts the batches that this node cannot read. No node checks them, so they become the first in the index. */
+    long countUnreadable(Instant now) {
+        String sql = "SELECT COUNT(*) FROM (" + DUE.formatted("TRUE") + ") b WHERE NOT (" + READABLE + ")";
+        return connections
+                .query(sql, Map.of("until", now, "atMost", 1000), row -> row.getLong(1))
+                .get(0);
+    }
+
+    @Override
+    public List<Batch> withProblem(int atMost) {
+        return select(WITH_PROBLEM, Map.of("atMost", atMost));
+    }
+
+    @Override
+    public List<Batch> list(Set<BatchState> states, TaskQuery.@Nullable Position after, int atMost) {
+        String position = after == null ? "" : TaskQueries.BEFORE_POSITION.replace("submitted_at", "created_at");
+        String sql = Stream.of(BatchState.values())
+                .filter(state -> states.isEmpty() || states.contains(state))
+                .map(state -> NEWEST_IN_STATE.formatted(state, position))
+                .collect(Collectors.joining(
+                        " UNION ALL ", "SELECT * FROM (", ") p ORDER BY created_at DESC, id DESC LIMIT :atMost"));
+        return select(
+                sql,
+                after == null
+                        ? Map.of("atMost", atMost)
+                        : Map.of("atMost", atMost, "time", after.submittedAt(), "id", after.id()));
+    }
+
+    private List<Batch> select(String sql, Map<String, ?> parameters) {
+        Map<Batch, String> corrupt = new HashMap<>();
+        List<Batch> batches = connections.query(sql, parameters, row -> {
+            try {
+                if (row.getBoolean("quarantined")) {
+                    return placeholder(row);
+                }
+                Batch batch = BatchColumns.read(row);
+                connections.encryptedColumns().open(BatchColumns.boundTo(batch), "seal", row);
+                return batch;
+            } catch (IllegalArgumentException e) {
+                Batch batch = placeholder(row);
+                corrupt.put(batch, OneLine.of(String.valueOf(e.getMessage())));
+                return batch;
+            }
+        });
+        corrupt.forEach((batch, reason) -> {
+            Map<String, ?> values = Map.of("id", batch.id, "version", batch.version, "problem", CORRUPT);
+            if (connections.runReadCommitted(session -> session.update(QUARANTINE, values)) > 0) {
+                log.error(
+                        "Batch {} is quarantined and does not continue: {}. {}", OneLine.of(batch.id), reason, CORRUPT);
+            }
+        });
+        return batches;
+    }
+
+    private static Batch placeholder(ResultSet row) throws SQLException {
+        Batch batch = new Batch(row.getString("id"), Instant.EPOCH);
+        batch.version = row.getLong("version");
+        batch.state = BatchState.FAILED;
+        batch.problem = CORRUPT;
+        batch.quarantined = true;
+        return batch;
+    }
+
+    @Override
+    public List<Member> children(String batchId, int fromIndex, int atMost) {
+        return connections.query(
+                CHILDREN, Map.of("id", batchId, "first", fromIndex, "atMost", atMost), BatchTable::readMember);
+    }
+
+    @Override
+    public Optional<Member> member(String taskId) {
+        return OneLine.isClean(taskId)
+                ? connections.queryOne(MEMBER_BY_ID, Map.of("id", taskId), BatchTable::readMember)
+                : Optional.empty();
+    }
+
+    private static Member readMember(ResultSet row) throws SQLException {
+        TaskState state = parse(row.getString("state"), TaskState.FAILED);
+        String inner = row.getString("inner_state");
+        return new Member(
+                row.getString("id"),
+                row.getInt("batch_index"),
+                state == TaskState.PARKED ? TaskState.FAILED : state,
+                row.getBoolean("provisional"),
+                inner == null ? null : parse(inner, BatchState.FAILED));
+    }
+
+    private static <E extends Enum<E>> E parse(String name, E ifUnknown) {
+        try {
+            return Enum.valueOf(ifUnknown.getDeclaringClass(), name);
+        } catch (IllegalArgumentException e) {
+            return ifUnknown;
+        }
+    }
+
+    @Override
+    public List<Member> loadable(List<Member> children) {
+        Map<String, Long> sizes = new HashMap<>();
+        for (List<String> ids :
+                SqlSession.partition(children.stream().map(Member::id).toList())) {
+            connections.query(
+                    SIZES, Map.of("ids", ids), row -> sizes.merge(row.getString(1), row.getLong(2), Math::max));
+        }
+        int count = 0;
+        for (long bytes = 0; bytes < LOADED_BYTES && count < children.size(); count++) {
+            bytes += sizes.getOrDefault(children.get(count).id(), 0L);
+        }
+        return children.subList(0, count);
+    }
+
+    @Override
+    public void authenticate(String batchId, List<Member> members) {
+        if (connections.encryptedColumns().keyForWriting() == null) {
+            return;
+        }
+        List<Member> succeeded = members.stream()
+                .filter(member -> member.state() == TaskState.SUCCEEDED)
+                .toList();
+        List<String> ids = succeeded.stream().map(Member::id).toList();
+        Map<String, BatchState> inner =
+                find(ids).stream().collect(Collectors.toMap(batch -> batch.id, batch -> batch.state));
+        Set<Member> authentic = new HashSet<>();
+        for (TaskRecord task : quarantine.find(ids, /* withPayloads= */ false)) {
+            BatchMember place = task.batch();
+            if (place != null && place.batchId().equals(batchId)) {
+                authentic.add(new Member(
+                        task.id(),
+                        Objects.requireNonNullElse(place.index(), 0),
+                        task.state(),
+                        false,
+                        inner.get(task.id())));
+            }
+        }
+        for (Member member : succeeded) {
+            if (!authentic.remove(member)) {
+                throw new TaskStoreException(
+                        "The success of task " + member.id()
+                                + " cannot be authenticated. Check the log for a corrupt row or a missing encryption key.",
+                        null);
+            }
+        }
+    }
+
+    @Override
+    public boolean hasCommittedChildren(String batchId) {
+        return !memberIds(
+                        "{tasks} {index in_batch}",
+                        batchId,
+                        "state = 'STAGED' AND provisional IS NOT TRUE AND batch_index >= 0",
+                        1)
+                .isEmpty();
+    }
+
+    @Override
+    public boolean hasUnresolvedMembers(String batchId) {
+        String unresolved = "provisional IS NOT TRUE AND (failed_at IS NOT NULL OR state NOT IN ('FAILED', 'PARKED'))";
+        return !memberIds("{tasks} {index in_batch}", batchId, unresolved, 1).isEmpty();
+    }
+
+    @Override
+    public boolean hasUnresolvedInnerBatches(String batchId) {
+        return exists("outer", "outer_id = :id AND resolved = FALSE", Map.of("id", batchId));
+    }
+
+    @Override
+    public boolean hasUnfinished(String task, String scheduleId) {
+        return exists(
+                "schedule",
+                "parent_task = :task AND schedule_id = :id AND ended_at IS NULL",
+                Map.of("task", task, "id", scheduleId));
+    }
+
+    private boolean exists(String index, String condition, Map<String, ?> parameters) {
+        String sql = "SELECT 1 FROM {batches} %s WHERE %s AND %s AND quarantined IS NOT TRUE LIMIT 1";
+        return connections
+                .queryOne(sql.formatted(index(index), condition, OWN), parameters, row -> true)
+                .isPresent();
+    }
+}

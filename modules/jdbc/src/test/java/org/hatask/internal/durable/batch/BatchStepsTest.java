@@ -1,0 +1,166 @@
+package org.hatask.internal.durable.batch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.hatask.BatchState;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Stages children and makes the steps of their batch one by one, without a worker. */
+class BatchStepsTest {
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final AtomicLong seconds = new AtomicLong(1000);
+    private final TaskStore tasks = stores.openWithClock(() -> Instant.ofEpochSecond(seconds.get()));
+    private final BatchStore store = tasks.batches();
+    private final BatchSweeps sweeps = new BatchSweeps(tasks, store, id -> {});
+
+    @SuppressWarnings("NullAway") // No test reaches the then task.
+    private final BatchSteps steps =
+            new BatchSteps(tasks, store, sweeps, null, Duration.ofDays(1), batch -> false, task -> {});
+
+    private BatchStaging open(String id, Batch.Parent parent) {
+        TaskRecord then = task(id + "-then" + parent.attempt()).edit(draft -> {
+            draft.state = TaskState.STAGED;
+            draft.batch = new BatchMember(id, null, true);
+        });
+        BatchStaging staging = new BatchStaging(tasks, id, parent, then, () -> {}, () -> true, closed -> {});
+        staging.open(0);
+        return staging;
+    }
+
+    private BatchStaging attempt(@Nullable String incarnation, int number, List<TaskRecord> children) {
+        BatchStaging staging = open("b", new Batch.Parent("parent", number, incarnation, null, null, null));
+        staging.add(children);
+        return staging;
+    }
+
+    private static TaskRecord task(String id) {
+        return TaskRecord.submitted(
+                id,
+                "part",
+                "()",
+                "[]",
+                Instant.ofEpochSecond(1000),
+                "n1",
+                null,
+                Duration.ofSeconds(5),
+                Duration.ofSeconds(9),
+                1);
+    }
+
+    private Batch batch() {
+        return store.find("b").orElseThrow();
+    }
+
+    private void advance() {
+        for (int i = 0; steps.advance(batch()); i++) {
+            assertThat(i).isLessThan(100);
+        }
+    }
+
+    private void release(int children) {
+        attempt(
+                        "direct",
+                        1,
+                        IntStream.range(0, children)
+                                .mapToObj(i -> task("c" + i))
+                                .toList())
+                .seal();
+        advance();
+    }
+
+    @Test
+    void aSupersededAttemptCannotAddToTheChildrenOfItsSuccessor() {
+        BatchStaging frozen = attempt(null, 1, List.of(task("first")));
+        attempt(null, 2, List.of(task("second"))).seal();
+
+        assertThatThrownBy(frozen::seal).hasMessageContaining("superseded");
+        assertThat(store.children("b", 0, 9)).extracting(Member::id).containsExactly("second");
+    }
+
+    @Test
+    void aDirectCallThatIsRepeatedAfterItsSuccessChangesNothing() {
+        attempt("direct", 1, List.of(task("first"))).seal();
+        attempt("direct", 2, List.of(task("second"))).seal();
+
+        assertThat(store.children("b", 0, 9)).extracting(Member::id).containsExactly("first");
+        assertThat(batch().state).isEqualTo(BatchState.RELEASING);
+    }
+
+    @Test
+    void aSubmissionAfterTheParentHasFinishedIsRejected() {
+        BatchStaging staging = attempt(null, 1, List.of());
+        staging.seal();
+
+        assertThatThrownBy(() -> staging.add(List.of(task("late")))).hasMessageContaining("already finished");
+    }
+
+    @Test
+    void theDelayTheTimeToLiveAndTheOrderOfAChildCountFromItsRelease() {
+        TaskFlow flow = new TaskFlow("key", 7, true, null);
+        attempt("direct", 1, List.of(task("c").withFlow(flow))).seal();
+        seconds.set(2000);
+        assertThat(tasks.outdated(9)).isEmpty();
+        assertThat(stores.jdbc().queryForList("SELECT id FROM ha_task WHERE place IS NOT NULL"))
+                .isEmpty();
+
+        advance();
+
+        assertThat(tasks.find(List.of("c")).get(0))
+                .extracting(TaskRecord::dueAt, TaskRecord::expiresAt, TaskRecord::flow)
+                .containsExactly(Instant.ofEpochSecond(2005), Instant.ofEpochSecond(2009), flow);
+        assertThat(stores.jdbc().queryForList("SELECT id FROM ha_task WHERE place IS NOT NULL"))
+                .hasSize(1);
+    }
+
+    @Test
+    void theCountsAdvanceBehindASlowChildAndDuringASweep() {
+        release(1100);
+        tasks.change("c1099", task -> Transitions.cancel(task, tasks.now()));
+        advance();
+        assertThat(batch().status().cancelled()).isOne();
+
+        sweeps.change("b", batch -> batch.moveTo(BatchState.CANCELLING, tasks.now()));
+        for (int page = 0; page < 2; page++) {
+            seconds.incrementAndGet();
+            steps.advance(batch());
+        }
+        assertThat(batch().status().cancelled()).isBetween(2L, 1099L);
+
+        advance();
+        assertThat(batch().status().cancelled()).isEqualTo(1100);
+    }
+
+    @Test
+    void theChildrenOfAnInnerBatchSeeTheCancellationAfterASecond() {
+        release(1);
+        open("c0", new Batch.Parent("parent", 1, null, new BatchMember("b", 0, false), null, null));
+        CancellingBatches cancelling = new CancellingBatches(store, () -> TimeUnit.SECONDS.toNanos(seconds.get()));
+        assertThat(cancelling.contains("c0")).isFalse();
+
+        sweeps.change("b", batch -> batch.moveTo(BatchState.CANCELLING, tasks.now()));
+
+        assertThat(cancelling.contains("c0")).as("answered without a read").isFalse();
+        seconds.incrementAndGet();
+        assertThat(cancelling.contains("c0")).isTrue();
+        assertThat(cancelling.contains("another batch")).isFalse();
+    }
+}

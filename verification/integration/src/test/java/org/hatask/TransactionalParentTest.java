@@ -1,0 +1,107 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.BatchesTest.eventually;
+
+import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Kills a parent just after it has committed a transaction that marks rows as queued and submits a child for each. */
+@TasksInH2
+@HaClusterTest(nodes = 1, classes = TransactionalParentTest.Application.class)
+@Timeout(200)
+class TransactionalParentTest {
+
+    private static volatile CompletableFuture<Void> committed;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableTransactionManagement
+    @Import({BatchJobs.class, Orders.class})
+    static class Application {
+
+        @Bean
+        FlakyDatabase database(Environment environment) {
+            return new FlakyDatabase(environment);
+        }
+
+        @Bean
+        DataSourceTransactionManager transactionManager(FlakyDatabase database) {
+            return new DataSourceTransactionManager(database);
+        }
+    }
+
+    static class Orders {
+        private final ObjectProvider<HaTasks> tasks;
+        private final FlakyDatabase database;
+
+        Orders(ObjectProvider<HaTasks> tasks, FlakyDatabase database) {
+            this.tasks = tasks;
+            this.database = database;
+        }
+
+        @Transactional
+        @HaTask(name = "annotated", delivery = Delivery.DURABLE, then = "close")
+        public void annotated() {
+            queue();
+        }
+
+        /** The success is not part of the transaction, so this parent runs again. */
+        @HaTask(name = "repeated", delivery = Delivery.DURABLE, then = "close")
+        public void repeated() {
+            new TransactionTemplate(new DataSourceTransactionManager(database)).executeWithoutResult(status -> queue());
+        }
+
+        private void queue() {
+            JdbcTemplate jdbc = new JdbcTemplate(database);
+            jdbc.queryForList("SELECT id FROM orders WHERE NOT queued ORDER BY id", Integer.class)
+                    .forEach(id -> BatchJobs.submitParts(tasks.getObject(), id));
+            jdbc.update("UPDATE orders SET queued = TRUE");
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    if (!committed.isDone()) {
+                        database.disconnect();
+                        committed.complete(null);
+                    }
+                }
+            });
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"annotated", "repeated"})
+    void theChildrenRunAlthoughTheNodeDiesJustAfterTheCommit(String parent, HaTestCluster cluster) {
+        BatchJobs.reset();
+        committed = new CompletableFuture<>();
+        new JdbcTemplate(cluster.node("n1").bean(DataSource.class))
+                .execute("CREATE TABLE orders AS SELECT x AS id, FALSE AS queued FROM SYSTEM_RANGE(1, 10)");
+        HaNode lost = cluster.node("n1").bean(HaCluster.class).self();
+
+        cluster.node("n1").bean(HaTasks.class).submit(parent);
+        eventually(committed::isDone);
+        cluster.kill("n1");
+        StoreInternals.endLease(cluster.add("n2").context(), lost);
+
+        eventually(() -> !BatchJobs.CLOSED.isEmpty());
+        assertThat(BatchJobs.CLOSED.get(0).results()).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+        assertThat(BatchJobs.CLOSED.get(0).batch().total()).isEqualTo(10);
+    }
+}
