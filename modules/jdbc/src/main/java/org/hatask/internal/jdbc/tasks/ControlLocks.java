@@ -32,15 +32,16 @@ final class ControlLocks {
     private static final int FAILURES_BEFORE_WARNING = 200;
 
     /**
-     * The tables can grow faster than their statistics, so PostgreSQL must follow the indexes in this transaction. The costs that this
+     * The tables can grow faster than their statistics, so PostgreSQL must follow the indexes in a transaction on lanes. The costs that this
      * adds to a plan must not start the JIT compiler.
      */
+    static final String FOLLOW_INDEXES =
+            "set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE), set_config('jit', 'off', TRUE)";
+
     private static final String LOCK = """
-            SELECT {now} AS locked_at
-                   {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE), set_config('jit', 'off', TRUE),
-                                 set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE)}
+            SELECT {now} AS locked_at {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE), %s}
             FROM {control} {primaryKey} WHERE cluster = {cluster} AND name IN (:names) FOR UPDATE SKIP LOCKED
-            """.formatted(IDLE_SECONDS);
+            """.formatted(IDLE_SECONDS, FOLLOW_INDEXES);
 
     /** Runs under the locks. May run again after a rollback. */
     interface Work<T> {

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -11,6 +12,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.LimitUsage.RateId;
+import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
@@ -83,8 +85,17 @@ final class LaneMaintenance {
                 .orElse(false);
     }
 
+    private <T> T read(SqlCallback<SqlSession, T> queries) {
+        return connections.runInTransaction(session -> {
+            if (session.database() == Database.POSTGRESQL) {
+                session.query("SELECT " + ControlLocks.FOLLOW_INDEXES, Map.of(), row -> true);
+            }
+            return queries.run(session);
+        });
+    }
+
     private boolean pruneRates() {
-        List<RateId> expired = connections.runAutoCommit(RateTable::expired);
+        List<RateId> expired = read(RateTable::expired);
         boolean hasMore = false;
         for (List<RateId> ofLimit :
                 expired.stream().collect(Collectors.groupingBy(RateId::limit)).values()) {
@@ -97,8 +108,9 @@ final class LaneMaintenance {
     }
 
     private void repair() {
-        Map<String, List<Lane.Id>> byTask =
-                SAMPLES.stream().flatMap(sql -> sample(sql).stream()).collect(Collectors.groupingBy(Lane.Id::task));
+        Map<String, List<Lane.Id>> byTask = SAMPLES.stream()
+                .flatMap(sql -> read(session -> sample(session, sql)).stream())
+                .collect(Collectors.groupingBy(Lane.Id::task));
         byTask.forEach((task, ids) -> runLocked(task, lanes -> {
             lanes.apply(ids.stream().map(id -> new Signal(id, null)).toList());
             return false;
@@ -106,12 +118,12 @@ final class LaneMaintenance {
     }
 
     /** Starts at a random hash, so that no node needs to remember where the last sample ended. */
-    private List<Lane.Id> sample(String sql) {
+    private static List<Lane.Id> sample(SqlSession session, String sql) throws SQLException {
         List<Lane.Id> sample = new ArrayList<>();
         String key = HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
         String task = "";
         for (int page = 0; page < PAGES; page++) {
-            List<Lane.Id> lanes = connections.query(sql, Map.of("key", key, "task", task), LaneTable::id);
+            List<Lane.Id> lanes = session.query(sql, Map.of("key", key, "task", task), LaneTable::id);
             sample.addAll(lanes);
             if (lanes.size() == PAGE) {
                 key = lanes.get(PAGE - 1).key();
