@@ -6,10 +6,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import java.util.function.Function;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
@@ -23,49 +22,37 @@ final class SubqueryBatch {
     private SubqueryBatch() {}
 
     /**
-     * Returns the rows for each set of parameters. The rows of one set are in no particular order.
+     * Returns the rows for each of the distinct items. The rows of one item are in no particular order.
      *
-     * @param query in parentheses; selects {@code # AS slot}, and refers to the parameters of a set as {@code :name#}
-     * @param sets maps with the same names, whose values are of the types {@code String} and {@code Long}
+     * @param query in parentheses; selects {@code # AS slot}, and refers to the parameters of an item as {@code :name#}
+     * @param ofItem returns parameters with the same names for each item, whose values are of the types {@code String} and {@code Long}
      */
-    static <T> List<List<T>> run(
-            SqlSession session,
-            String query,
-            Map<String, ?> common,
-            List<? extends Map<String, ?>> sets,
-            SqlCallback<ResultSet, T> mapper)
-            throws SQLException {
-        boolean lateral = session.database() == Database.POSTGRESQL;
-        int size = lateral ? sets.size() : MAX_UNION;
-        List<List<T>> results = new ArrayList<>();
-        for (int from = 0; from < sets.size(); from += size) {
-            List<? extends Map<String, ?>> part = sets.subList(from, Math.min(sets.size(), from + size));
-            Map<String, Object> parameters = new HashMap<>(common);
-            String sql = lateral ? lateral(query, part, parameters) : union(query, SqlSession.pad(part), parameters);
-            part.forEach(set -> results.add(new ArrayList<>()));
-            for (Map.Entry<Integer, T> row :
-                    session.query(sql, parameters, each -> Map.entry(each.getInt("slot"), mapper.run(each)))) {
-                if (row.getKey() < part.size()) {
-                    results.get(from + row.getKey()).add(row.getValue());
-                }
-            }
-        }
-        return results;
-    }
-
-    /** Runs the query once for each of the distinct items, and returns the rows by item. */
     static <K, T> Map<K, List<T>> byItem(
             SqlSession session,
             String query,
             Map<String, ?> common,
             Stream<K> items,
-            Function<K, Map<String, ?>> parameters,
+            Function<K, Map<String, ?>> ofItem,
             SqlCallback<ResultSet, T> mapper)
             throws SQLException {
         List<K> distinct = items.distinct().toList();
-        List<List<T>> rows =
-                run(session, query, common, distinct.stream().map(parameters).toList(), mapper);
-        return IntStream.range(0, distinct.size()).boxed().collect(Collectors.toMap(distinct::get, rows::get));
+        boolean lateral = session.database() == Database.POSTGRESQL;
+        int size = lateral ? distinct.size() : MAX_UNION;
+        Map<K, List<T>> results = new HashMap<>();
+        for (int from = 0; from < distinct.size(); from += size) {
+            List<K> part = distinct.subList(from, Math.min(distinct.size(), from + size));
+            List<Map<String, ?>> sets = part.stream().map(ofItem).toList();
+            Map<String, Object> parameters = new HashMap<>(common);
+            String sql = lateral ? lateral(query, sets, parameters) : union(query, SqlSession.pad(sets), parameters);
+            part.forEach(item -> results.put(item, new ArrayList<>()));
+            for (Map.Entry<Integer, T> row :
+                    session.query(sql, parameters, each -> Map.entry(each.getInt("slot"), mapper.run(each)))) {
+                if (row.getKey() < part.size()) {
+                    Objects.requireNonNull(results.get(part.get(row.getKey()))).add(row.getValue());
+                }
+            }
+        }
+        return results;
     }
 
     private static String union(String query, List<? extends Map<String, ?>> sets, Map<String, Object> parameters) {
