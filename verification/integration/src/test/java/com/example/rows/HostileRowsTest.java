@@ -145,7 +145,11 @@ class HostileRowsTest {
                 .submit()
                 .id();
         String checkpoint = "[" + sharedListsInASet(1).replace('\'', '"') + "]";
-        jdbc.update("UPDATE ha_task SET checkpoint = ?, due_at = submitted_at WHERE id = ?", checkpoint, id);
+        jdbc.update(
+                "INSERT INTO ha_task_checkpoint (cluster, id, content, children) SELECT cluster, id, ?, 0 FROM ha_task WHERE id = ?",
+                checkpoint,
+                id);
+        jdbc.update("UPDATE ha_task SET due_at = submitted_at WHERE id = ?", id);
 
         DurableTask failed = await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);

@@ -68,9 +68,7 @@ public final class AttemptJournal implements Journal {
     AttemptJournal(
             ClaimedTask claimed, JournalWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
         this.rules = rules;
-        this.stored = claimed.record().attempt() == 1
-                ? Optional::empty
-                : SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
+        this.stored = SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
         this.claimed = claimed;
         this.writer = writer;
         this.store = store;
@@ -202,7 +200,9 @@ public final class AttemptJournal implements Journal {
 
     @Override
     public int checkpointChildren() {
-        return latestCheckpoint().map(Entry::children).orElse(0);
+        return claimed.record().attempt() == 1
+                ? 0
+                : latestCheckpoint().map(Entry::children).orElse(0);
     }
 
     @Override

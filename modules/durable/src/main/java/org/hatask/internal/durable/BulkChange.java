@@ -31,7 +31,7 @@ public final class BulkChange {
     /** A step ends after this time, because one change may need several transactions. */
     static final Duration MAX_TIME = Duration.ofSeconds(2);
 
-    /** Few tasks are changed together, because a task must be loaded with its arguments, result and checkpoint before a change. */
+    /** Few tasks are changed together, because a task must be loaded with its arguments and result before a change. */
     private static final int WRITE_SIZE = 16;
 
     /** An operator command for many tasks. */

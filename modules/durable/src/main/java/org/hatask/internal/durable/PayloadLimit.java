@@ -8,12 +8,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Limits the size of a stored task.
  *
- * @param characters the maximum length of the arguments, of the result and of the checkpoint, each on its own
+ * @param characters the maximum length of the arguments and of the result, each on its own
  */
 public record PayloadLimit(int characters) {
 
     public boolean allows(TaskRecord task) {
-        return fits(RecordedCall.of(task).text()) && fits(task.result()) && fits(task.checkpoint());
+        return fits(RecordedCall.of(task).text()) && fits(task.result());
     }
 
     private boolean fits(@Nullable String text) {

@@ -52,7 +52,6 @@ public final class Transitions {
         return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
             draft.result = json;
-            draft.checkpoint = null; // No attempt follows, and the result needs the space.
             draft.endClaim(TaskState.SUCCEEDED, now);
         });
     }
@@ -308,19 +307,11 @@ public final class Transitions {
 
     /** Sets the progress of the running attempt, unless the text is null. */
     public static TaskRecord withProgress(TaskRecord task, @Nullable String text) {
-        return text == null ? task : withProgress(task, text, null);
-    }
-
-    /** Stores the progress and the checkpoint of the running attempt. Called by the worker. */
-    public static TaskRecord withProgress(
-            TaskRecord task, @Nullable String newProgress, @Nullable String newCheckpoint) {
+        if (text == null) {
+            return task;
+        }
         requireState(task, TaskState.RUNNING);
-        return task.edit(draft -> {
-            draft.progress = newProgress != null && newProgress.length() > TaskRecord.MAX_PROGRESS
-                    ? newProgress.substring(0, TaskRecord.MAX_PROGRESS)
-                    : newProgress;
-            draft.checkpoint = newCheckpoint;
-        });
+        return task.edit(draft -> draft.progress = text);
     }
 
     /** Records the trace of the running attempt. Called by the worker. */

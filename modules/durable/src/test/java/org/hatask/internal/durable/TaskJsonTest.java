@@ -35,8 +35,7 @@ class TaskJsonTest {
                             FAILURE,
                             Duration.ZERO)
                     .claimedBy(new Lease("w.2", "n2"), NOW, 8, NodeLoss.RERUN),
-            "half",
-            "{\"page\":1}");
+            "half");
 
     @Test
     void partsAreReadAsTheyWereWritten() {

@@ -80,7 +80,7 @@ class TaskRecordTest {
         steps.put("expired", task -> Transitions.markExpired(task, NOW));
         steps.put("parked", task -> Transitions.park(task, NOW, "unreadable"));
         steps.put("retried", task -> Transitions.retry(task, NOW));
-        steps.put("reported", task -> Transitions.withProgress(task, "half", null));
+        steps.put("reported", task -> Transitions.withProgress(task, "half"));
         Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
                 Map.entry(
                         "claimedBy",
@@ -262,14 +262,6 @@ class TaskRecordTest {
     }
 
     @Test
-    void aCheckpointIsHandedToTheNextAttempt() {
-        TaskRecord task = Transitions.markFailed(
-                Transitions.withProgress(running(2), "half", "{\"page\":7}"), NOW, THREW, Duration.ZERO);
-        TaskRecord next = task.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
-        assertThat(next.checkpoint()).isEqualTo("{\"page\":7}");
-    }
-
-    @Test
     void timesAreOfMilliseconds() {
         Instant precise = Instant.parse("2026-01-01T00:00:00.123456789Z");
         TaskRecord task = TaskRecord.submitted(
@@ -282,14 +274,13 @@ class TaskRecordTest {
     }
 
     @Test
-    void interruptionsUseUpNoAttemptAndKeepTheCheckpoint() {
-        TaskRecord task = Transitions.withProgress(running(2), null, "7");
+    void interruptionsUseUpNoAttempt() {
+        TaskRecord task = running(2);
         for (int i = 0; i < 2 * TaskRecord.MAX_ATTEMPTS_KEPT; i++) {
             task = Transitions.markInterrupted(task, LATER, "stopped");
             assertThat(task.isDue(LATER)).isTrue();
             task = restarted(task);
         }
-        assertThat(task.checkpoint()).isEqualTo("7");
 
         task = Transitions.markFailed(task, LATER, THREW, Duration.ZERO);
         assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);

@@ -48,7 +48,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
         register("w.1");
         TaskRecord running =
                 change(kept.claimedBy(new Lease("w.1", "n1"), storeUnderTest().now(), 42, NodeLoss.RERUN));
-        TaskRecord reported = change(Transitions.withProgress(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
+        TaskRecord reported = change(Transitions.withProgress(running, "half ü€😀 \u0001 done"));
         TaskRecord failed = change(Transitions.markFailed(
                 Transitions.withTraceId(reported, "4bf92f35"),
                 storeUnderTest().now(),

@@ -68,7 +68,7 @@ class ChangeWriterTest {
     }
 
     private CompletableFuture<WriteResult> start(ClaimedTask claimed) {
-        return writer.change(claimed, record -> Transitions.withProgress(record, "started", null));
+        return writer.change(claimed, record -> Transitions.withProgress(record, "started"));
     }
 
     private CompletableFuture<WriteResult> succeed(ClaimedTask claimed) {
@@ -86,7 +86,7 @@ class ChangeWriterTest {
         all.add(start(claimed));
         for (int i = 0; i < 20; i++) {
             String text = "step " + i;
-            all.add(writer.change(claimed, record -> Transitions.withProgress(record, text, null)));
+            all.add(writer.change(claimed, record -> Transitions.withProgress(record, text)));
         }
         all.add(succeed(claimed));
 
@@ -178,7 +178,7 @@ class ChangeWriterTest {
         start(claimed);
         succeed(claimed);
 
-        assertThat(get(writer.change(claimed, record -> Transitions.withProgress(record, "late", null))))
+        assertThat(get(writer.change(claimed, record -> Transitions.withProgress(record, "late"))))
                 .isEqualTo(WriteResult.TOO_LATE);
     }
 
@@ -289,7 +289,7 @@ class ChangeWriterTest {
         ClaimedTask claimed = claimed("a");
 
         try (ChangeWriter interrupted = new ChangeWriter(gone, EngineInternals.writer(gone), "interrupted")) {
-            assertThat(get(interrupted.change(claimed, record -> Transitions.withProgress(record, "started", null))))
+            assertThat(get(interrupted.change(claimed, record -> Transitions.withProgress(record, "started"))))
                     .isEqualTo(WriteResult.TOO_LATE);
         }
     }

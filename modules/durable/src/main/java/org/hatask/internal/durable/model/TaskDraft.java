@@ -30,7 +30,6 @@ public final class TaskDraft {
     public boolean cancelRequested;
     public List<TaskAttempt> attempts = new ArrayList<>();
     public @Nullable String progress;
-    public @Nullable String checkpoint;
     public @Nullable String result;
     public @Nullable TaskFailure failure;
     public @Nullable Instant endedAt;
@@ -64,7 +63,6 @@ public final class TaskDraft {
         cancelRequested = record.cancelRequested();
         attempts.addAll(record.attempts());
         progress = record.progress();
-        checkpoint = record.checkpoint();
         result = record.result();
         failure = record.failure();
         endedAt = record.endedAt();
@@ -131,7 +129,6 @@ public final class TaskDraft {
                 cancelRequested,
                 attempts,
                 progress,
-                checkpoint,
                 result,
                 failure,
                 endedAt,

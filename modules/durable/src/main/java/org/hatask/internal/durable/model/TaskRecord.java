@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds the stored state of a durable task, which is a stored call of a task method. A store persists all components
  * and calls the constructor to read a record back. A change is a new record, which replaces the stored one only if that
- * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments, checkpoint
+ * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments
  * and result are opaque texts of any Unicode characters.
  *
  * <p>An <em>attempt</em> is one try to execute the method on one node. {@link TaskStore} defines <em>worker</em> and
@@ -39,8 +39,7 @@ import org.jspecify.annotations.Nullable;
  * @param cancelRequested whether the running attempt is to be cancelled
  * @param attempts the attempts, oldest first. Only the first attempt and the newest ones are kept, at most {@value
  *     #MAX_ATTEMPTS_KEPT} in total
- * @param progress the latest progress text, or null
- * @param checkpoint the serialized checkpoint for the next attempt, or null
+ * @param progress the progress text at the end of the latest attempt, or null
  * @param result the serialized result; null until the task has succeeded
  * @param failure why the task or its last attempt failed, or why the task was parked; null otherwise
  * @param endedAt when the state became final; null until then
@@ -75,7 +74,6 @@ public record TaskRecord(
         boolean cancelRequested,
         List<TaskAttempt> attempts,
         @Nullable String progress,
-        @Nullable String checkpoint,
         @Nullable String result,
         @Nullable TaskFailure failure,
         @Nullable Instant endedAt,
@@ -263,7 +261,7 @@ public record TaskRecord(
     }
 
     /**
-     * Returns the record without its payloads: arguments, result and serialized exception are left out, a checkpoint is empty,
+     * Returns the record without its payloads: arguments, result and serialized exception are left out,
      * and a long {@linkplain TaskFlow#key task key} is cut.
      * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
      */
@@ -271,7 +269,6 @@ public record TaskRecord(
         return edit(draft -> {
             draft.version = -1;
             draft.arguments = "";
-            draft.checkpoint = checkpoint == null ? null : "";
             draft.result = null;
             draft.failure = failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null);
             draft.flow = flow.summary();

@@ -92,7 +92,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("task_key", task -> task.flow().key()),
             text(EncryptedColumns.KEY_ID, task -> null),
             text("progress", TaskRecord::progress),
-            text("checkpoint", TaskRecord::checkpoint),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
             text("worker", task -> task.lease() == null ? null : task.lease().worker()),
@@ -107,8 +106,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             .toList();
 
     /** The columns that hold the application's data. */
-    static final List<String> ENCRYPTED =
-            List.of("arguments", "task_key", "attempts", "progress", "checkpoint", "result", "failure");
+    static final List<String> ENCRYPTED = List.of("arguments", "task_key", "attempts", "progress", "result", "failure");
 
     /**
      * The plain columns to which each encrypted value of a task is bound. They determine which code runs, and for whom. A write that
@@ -202,7 +200,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         return switch (name) {
             case "arguments", "result" ->
                 "CASE WHEN encryption_key IS NOT NULL THEN SUBSTRING(%1$s, 1, 100) END AS %1$s".formatted(name);
-            case "checkpoint" -> "CASE WHEN checkpoint IS NOT NULL THEN '' END AS checkpoint";
             case "failure", "task_key" -> "SUBSTRING(" + name + ", 1, 4000) AS " + name;
             default -> name;
         };

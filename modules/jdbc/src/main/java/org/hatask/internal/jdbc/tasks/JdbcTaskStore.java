@@ -80,7 +80,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             ORDER BY {h2 cluster, state,} task {limit 2147483647}
             """;
 
-    private static final String PAYLOAD_BYTES = Stream.of("arguments", "checkpoint", "failure")
+    private static final String PAYLOAD_BYTES = Stream.of("arguments", "failure")
             .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
             .collect(Collectors.joining(" + "));
 

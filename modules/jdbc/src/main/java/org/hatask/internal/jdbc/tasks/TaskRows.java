@@ -195,7 +195,6 @@ final class TaskRows {
                 row.getBoolean("cancel_requested"),
                 running == null || state != TaskState.RUNNING ? attempts : running.appendTo(attempts),
                 open(row, boundTo, "progress", withPayloads),
-                withPayloads ? open(row, boundTo, "checkpoint", true) : row.getString("checkpoint"),
                 open(row, boundTo, "result", withPayloads),
                 failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
                 SqlTimes.read(row, "ended_at"),

@@ -59,7 +59,6 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
                     "failed_at",
                     "attempts",
                     "progress",
-                    "checkpoint",
                     "result",
                     "failure")
             .map(Column::named)

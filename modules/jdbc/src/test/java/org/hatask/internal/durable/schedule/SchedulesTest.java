@@ -35,6 +35,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -631,7 +632,10 @@ class SchedulesTest {
         put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[1]");
         database.now = at("01T12:05");
         begin("nightly");
-        change(found -> Transitions.withProgress(found, null, "7"));
+        assertThat(database.store
+                        .journal()
+                        .write(List.of(new JournalStore.Entry(claimed, JournalStore.Kind.CHECKPOINT, "7", 0))))
+                .hasSize(1);
         change(found -> Transitions.markFailed(found, database.now, FAILURE, Duration.ofHours(1)));
 
         node.remove("nightly", "anna");
@@ -640,8 +644,11 @@ class SchedulesTest {
 
         assertThat(database.task(claimed.id()).state()).isEqualTo(TaskState.CANCELLED);
         assertThat(current("nightly"))
-                .extracting(TaskRecord::arguments, TaskRecord::checkpoint, TaskRecord::attempt)
-                .containsExactly("[2]", null, 0);
+                .extracting(
+                        TaskRecord::arguments,
+                        run -> database.store.journal().hasCheckpoint(run.id()),
+                        TaskRecord::attempt)
+                .containsExactly("[2]", false, 0);
     }
 
     @Test

@@ -22,6 +22,7 @@ import javax.sql.DataSource;
 import org.awaitility.Awaitility;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.BuiltInStoreConformanceTest;
 import org.hatask.internal.durable.EngineInternals;
@@ -33,6 +34,7 @@ import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.batch.Member;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskAttempt;
@@ -152,7 +154,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         List<TaskRecord> changed = List.of(
                 Transitions.markSucceeded(running.get(0), now, "\"" + SECRET + "\""),
                 Transitions.markFailed(running.get(1), now, failure, null),
-                Transitions.withProgress(running.get(2), "at " + SECRET, "\"" + SECRET + "\""));
+                Transitions.withProgress(running.get(2), "at " + SECRET));
         assertThat(TestWrites.writeAll(to, changed)).containsOnly(true);
         to.runMaintenance();
         List<TaskRecord> all = new ArrayList<>(to.submit(Stream.of("s1", "s2")
@@ -184,6 +186,8 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     private String dump() {
         String tables = jdbc.queryForList("SELECT * FROM ha_task ORDER BY id") + ""
                 + jdbc.queryForList("SELECT * FROM ha_task_history ORDER BY id")
+                + jdbc.queryForList("SELECT * FROM ha_task_checkpoint ORDER BY id")
+                + jdbc.queryForList("SELECT * FROM ha_task_progress ORDER BY id")
                 + jdbc.queryForList("SELECT * FROM ha_batch ORDER BY id");
         return tables
                 + Pattern.compile("(?:[A-Za-z0-9+/]{4}){6,}+")
@@ -248,9 +252,9 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         set("id", "another", submitSecret(store));
         set("cluster", "shop", submitSecret(open("bank", Mode.ON, KEY)));
         TaskRecord otherColumn = submitSecret(store);
-        set("checkpoint", column("arguments", otherColumn), otherColumn);
+        set("progress", column("arguments", otherColumn), otherColumn);
         TaskRecord downgraded = submitSecret(store);
-        set("checkpoint", "\"planted\"", downgraded);
+        set("progress", "\"planted\"", downgraded);
         set("encryption_key", null, downgraded);
         TaskAttempt attempt = TaskAttempt.started(1, "n2", 0, store.now(), NodeLoss.RERUN)
                 .ended(store.now(), TaskAttempt.End.FAILED, "planted");
@@ -264,6 +268,38 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 .contains("was changed or copied without the encryption key")
                 .doesNotContain(SECRET);
         assertThat(store.counts().unreadable()).isEqualTo(8);
+    }
+
+    @Test
+    void aCheckpointIsEncryptedAndFollowsAChangeOfTheKey() {
+        TaskStore before = openFirst(Mode.ON, OLD);
+        submitSecret(before);
+        TaskRecord running = claim(before).get(0);
+        before.journal()
+                .write(List.of(
+                        checkpoint(running, SECRET),
+                        new JournalStore.Entry(running, JournalStore.Kind.PROGRESS, SECRET, 0)));
+        assertThat(dump()).doesNotContain(SECRET);
+        before.change(running.id(), task -> Transitions.release(task, task.dueAt()));
+
+        scan(open(Mode.ON, KEY, OLD));
+
+        assertThat(open(Mode.ON, KEY).journal().checkpoint(running)).contains(checkpoint(running, SECRET));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"children = 1", "content = '7', encryption_key = NULL", "id = 'another'"})
+    void aChangedCheckpointIsRefused(String change) {
+        submitSecret(store);
+        TaskRecord running = claim(store).get(0);
+        store.journal().write(List.of(checkpoint(running, SECRET)));
+
+        jdbc.update("UPDATE ha_task_checkpoint SET " + change);
+        String id = jdbc.queryForObject("SELECT id FROM ha_task_checkpoint", String.class);
+
+        assertThatThrownBy(() -> store.journal().checkpoint(running.edit(draft -> draft.id = id)))
+                .isInstanceOf(TaskStoreException.class)
+                .hasMessageContaining("cannot be read");
     }
 
     @Test

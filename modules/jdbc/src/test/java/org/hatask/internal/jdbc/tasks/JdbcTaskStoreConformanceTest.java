@@ -673,7 +673,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         register("w.1");
         TaskRecord running = change(
                 submit(task("mail").build(newest)).claimedBy(new Lease("w.1", "n1"), newest.now(), 0, NodeLoss.RERUN));
-        assertThat(TestWrites.write(newest, Transitions.withProgress(running, "half\0way", null)))
+        assertThat(TestWrites.write(newest, Transitions.withProgress(running, "half\0way")))
                 .isTrue();
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();

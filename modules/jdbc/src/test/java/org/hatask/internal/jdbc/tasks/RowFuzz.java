@@ -68,7 +68,7 @@ class RowFuzz {
             new PropagatedContext(new ContextRegistry().registerThreadLocalAccessor("tenant", new ThreadLocal<>()));
 
     /** The columns with a format of their own come first, so that the seeds keep their meaning when columns are added. */
-    private static final String FIRST = "'ARGUMENTS', 'RESULT', 'CHECKPOINT', 'FAILURE', 'ATTEMPTS', 'PROGRESS'";
+    private static final String FIRST = "'ARGUMENTS', 'RESULT', 'FAILURE', 'ATTEMPTS', 'PROGRESS'";
 
     private static HikariDataSource database;
     private static JdbcTemplate jdbc;
@@ -174,7 +174,7 @@ class RowFuzz {
                         task -> Transitions.markFailed(task, NOW, FAILURE, Duration.ofSeconds(1)),
                         task -> Transitions.markSucceeded(task, NOW, "1"),
                         task -> Transitions.park(task, NOW, "unreadable"),
-                        task -> Transitions.withProgress(task, "half", "{}"),
+                        task -> Transitions.withProgress(task, "half"),
                         task -> Transitions.markCancelled(task, NOW),
                         task -> Transitions.cancel(task, NOW));
             case FAILED -> List.of(task -> Transitions.retry(task, NOW));
@@ -190,7 +190,7 @@ class RowFuzz {
         CONTEXT.clear();
         decode(EngineInternals.argumentsOf(task), json -> Tasks.CODEC.readArguments(TASK, json)[0]);
         decode(task.result(), json -> Tasks.CODEC.readResult(TASK, json));
-        decode(task.checkpoint(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
+        decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
         decode(
                 task.failure() == null ? null : task.failure().error(),
                 json -> Tasks.CODEC.readError(TASK, json, "n1").error());

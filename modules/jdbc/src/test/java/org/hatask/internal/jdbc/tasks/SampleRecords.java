@@ -17,11 +17,8 @@ final class SampleRecords {
 
     private SampleRecords() {}
 
-    static TaskRecord reported(TaskRecord task, String progress, String checkpoint) {
-        return task.edit(draft -> {
-            draft.progress = progress;
-            draft.checkpoint = checkpoint;
-        });
+    static TaskRecord reported(TaskRecord task, String progress) {
+        return task.edit(draft -> draft.progress = progress);
     }
 
     static TaskRecord cancel(TaskRecord task, Instant now) {
@@ -35,7 +32,6 @@ final class SampleRecords {
             draft.finishAttempt(now, End.SUCCEEDED, null);
             release(draft, TaskState.SUCCEEDED, now, null);
             draft.result = result;
-            draft.checkpoint = null;
         });
     }
 

@@ -44,6 +44,7 @@ import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskAttempt;
@@ -126,7 +127,7 @@ public abstract class TaskStoreConformanceTest {
                 .build(store));
         register("w.1");
         TaskRecord running = change(kept.claimedBy(new Lease("w.1", "n1"), store.now(), 42, NodeLoss.RERUN));
-        TaskRecord reported = change(reported(running, "half ü€😀 \u0001 done", "{\"page\":\"ü€😀\"}"));
+        TaskRecord reported = change(reported(running, "half ü€😀 \u0001 done"));
         TaskRecord failed = change(failed(
                 reported,
                 store.now(),
@@ -559,7 +560,7 @@ public abstract class TaskStoreConformanceTest {
                 change(submit(task("mail").arguments(large).maxAttempts(2).build(store))
                         .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         TaskRecord failed = change(failed(
-                change(reported(running, "half", "7")),
+                change(reported(running, "half")),
                 store.now(),
                 new TaskFailure(TaskFailure.Kind.THREW, message, large),
                 Duration.ofHours(1)));
@@ -569,7 +570,6 @@ public abstract class TaskStoreConformanceTest {
         assertThat(store.summaries(List.of(failed.id()))).containsExactly(summary);
         assertThat(summary.view()).isEqualTo(failed.view());
         assertThat(summary.arguments()).isEmpty();
-        assertThat(summary.checkpoint()).isEmpty();
         assertThat(summary.failure()).isEqualTo(new TaskFailure(TaskFailure.Kind.THREW, message, null));
 
         assertThat(find(failed.id())).isEqualTo(failed);
@@ -1064,7 +1064,8 @@ public abstract class TaskStoreConformanceTest {
     void replacingStartsANewSetOfAttemptsWithItsOwnTimeToLive() {
         register("w.1");
         TaskRecord running = start(replaceWaiting("1"));
-        change(lost(reported(running, "half", "1"), store.now(), "lost"));
+        assertThat(store.journal().write(List.of(checkpoint(running, "1")))).hasSize(1);
+        change(lost(reported(running, "half"), store.now(), "lost"));
 
         TaskRecord replaced = store.replaceWaiting(task("mail")
                 .key("k")
@@ -1073,8 +1074,9 @@ public abstract class TaskStoreConformanceTest {
                 .build(store));
 
         assertThat(replaced)
-                .extracting(TaskRecord::id, TaskRecord::attemptsBefore, TaskRecord::nodeDeaths, TaskRecord::checkpoint)
+                .extracting(TaskRecord::id, TaskRecord::attemptsBefore, TaskRecord::nodeDeaths, TaskRecord::progress)
                 .containsExactly(running.id(), 1, 0, null);
+        assertThat(store.journal().checkpoint(replaced)).isEmpty();
         assertThat(store.outdated(10)).containsExactly(replaced);
     }
 
@@ -1165,6 +1167,32 @@ public abstract class TaskStoreConformanceTest {
 
     private TaskRecord start(TaskRecord task) {
         return change(task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+    }
+
+    // Checkpoints
+
+    @Test
+    void aCheckpointOutlivesItsClaimAndIsDeletedAfterTheTask() {
+        register("w.1");
+        JournalStore journal = store.journal();
+        TaskRecord first = start(submit(task("mail").build(store)));
+        journal.write(List.of(checkpoint(first, "1"), checkpoint(first, "ü€😀")));
+        TaskRecord failed = change(
+                Transitions.markFailed(first, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), null));
+        assertThat(journal.write(List.of(checkpoint(first, "late")))).isEmpty();
+        store.runMaintenance();
+
+        TaskRecord second = start(change(Transitions.retry(failed, store.now())));
+        assertThat(journal.write(List.of(checkpoint(first, "later")))).isEmpty();
+        assertThat(journal.checkpoint(second)).contains(checkpoint(second, "ü€😀"));
+
+        store.succeed(List.of(Transitions.markSucceeded(second, store.now(), "1")));
+        store.runMaintenance();
+        assertThat(journal.hasCheckpoint(second.id())).isFalse();
+    }
+
+    protected static JournalStore.Entry checkpoint(TaskRecord task, String text) {
+        return new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 3);
     }
 
     // Fixtures
