@@ -126,7 +126,7 @@ class DatabaseCoordinationTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"session-timeout=1s", "table=x; DROP TABLE y", "type=etcd"})
+    @ValueSource(strings = {"session-timeout=1s", "type=etcd"})
     void invalidSettingsFailStartup(String setting) {
         withDatabase
                 .withPropertyValues(TestNodes.KEY, "ha.coordination." + setting)

@@ -60,8 +60,6 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     @BeforeEach
     void makeTables() throws SQLException {
         jdbc = new JdbcTemplate(dataSource());
-        // Other tests on the same server drop tables.
-        jdbc.execute("DROP TABLE IF EXISTS ha_schema");
         createTables("ha_");
     }
 

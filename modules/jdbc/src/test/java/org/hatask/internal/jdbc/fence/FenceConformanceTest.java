@@ -339,6 +339,8 @@ abstract class FenceConformanceTest {
                     assertThat(e.remedy()).contains("V1__ha_task.sql");
                 });
         assertThat(entries()).isEmpty();
+        // Other test classes share the database.
+        runScript("ha_");
     }
 
     @Test

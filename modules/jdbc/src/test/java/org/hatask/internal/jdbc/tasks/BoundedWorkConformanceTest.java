@@ -408,7 +408,6 @@ abstract class BoundedWorkConformanceTest {
 
     private void createTables() {
         JdbcTaskStoreConformanceTest.TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
-        jdbc.execute("DROP TABLE IF EXISTS ha_control");
         byte[] script = JdbcTaskStoreConformanceTest.settings()
                 .schema()
                 .script(database, 1)

@@ -1164,6 +1164,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     .isThrownBy(() -> submit(task("mail").build(newest)))
                     .withMessageContaining(script);
         }
+        // Other test classes share the database.
+        run(settings().schema().script(database(), 1));
     }
 
     @Test
