@@ -131,13 +131,14 @@ class EncryptedTasksTest {
         HaTasks tasks = start(ENCRYPT);
         String awaited = submitForTomorrow(tasks, "bank.pay");
         String found = submitForTomorrow(tasks, "bank.pay");
-        submitForTomorrow(tasks, "bank.pay");
+        String listed = submitForTomorrow(tasks, "bank.pay");
+        List.of(awaited, found, listed).forEach(tasks::cancel);
 
-        jdbc.update("UPDATE ha_task SET state = 'SUCCEEDED', ended_at = submitted_at");
+        jdbc.update("UPDATE ha_task_history SET state = 'SUCCEEDED'");
 
         assertThatException()
                 .isThrownBy(() -> tasks.result(awaited, Void.class).get(60, TimeUnit.SECONDS))
-                .withMessageContaining(awaited);
+                .withMessageContaining(awaited + " was not found");
         assertThat(tasks.find(found)).isEmpty();
         assertThat(tasks.list("bank.pay", Set.of(TaskState.SUCCEEDED), 10)).isEmpty();
     }

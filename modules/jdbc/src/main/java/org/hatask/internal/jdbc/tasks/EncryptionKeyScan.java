@@ -44,23 +44,28 @@ final class EncryptionKeyScan {
     private static final String NEXT_ROWS =
             "{first :atMost SELECT cluster, id, encryption_key %s FROM %s {primaryKey} WHERE id > :after ORDER BY id}";
 
+    private static final String LOCK_UNCLAIMED =
+            "SELECT id FROM {tasks} WHERE id = :id AND state <> 'RUNNING' FOR UPDATE SKIP LOCKED";
+
     /**
      * A table with encrypted columns.
      *
-     * @param unused the SQL condition that no running task writes the row. A rewrite would fail the transaction of that task at REPEATABLE READ
+     * @param writtenByTask whether the transaction of the task with the same id writes the row. A rewrite during the attempt would fail
+     *     that transaction at REPEATABLE READ
      */
-    private record Table(String name, List<String> encrypted, SqlCallback<ResultSet, String> boundTo, String unused) {}
+    private record Table(
+            String name, List<String> encrypted, SqlCallback<ResultSet, String> boundTo, boolean writtenByTask) {}
 
     /** In this order, a pass does not miss a task that moves to the history. */
     private static final List<Table> TABLES = List.of(
-            new Table("{tasks}", Column.ENCRYPTED, Column::boundTo, "state <> 'RUNNING'"),
+            new Table("{tasks}", Column.ENCRYPTED, Column::boundTo, true),
             new Table(
                     "{checkpoints}",
                     List.of("content"),
                     row -> JournalTables.boundTo(JournalStore.Kind.CHECKPOINT, row),
-                    "NOT EXISTS (SELECT 1 FROM {tasks} t WHERE t.id = :id AND t.state = 'RUNNING')"),
-            new Table("{history}", Column.ENCRYPTED, Column::boundTo, "TRUE"),
-            new Table("{batches}", List.of("seal"), row -> BatchColumns.boundTo(BatchColumns.read(row)), "TRUE"));
+                    true),
+            new Table("{history}", Column.ENCRYPTED, Column::boundTo, false),
+            new Table("{batches}", List.of("seal"), row -> BatchColumns.boundTo(BatchColumns.read(row)), false));
 
     private final TaskStoreConnections connections;
     private final ScheduleTable schedules;
@@ -74,6 +79,7 @@ final class EncryptionKeyScan {
     private String lastId = "";
     private long withoutKeyInPass;
     private long outdatedInPass;
+    private long outdatedInLastPass;
     private boolean completionLogged;
     private volatile long withoutKey;
 
@@ -184,8 +190,11 @@ final class EncryptionKeyScan {
      */
     private boolean rewrite(SqlSession session, String id) throws SQLException {
         Table table = TABLES.get(tableIndex);
-        String lock =
-                "SELECT * FROM %s WHERE id = :id AND %s FOR UPDATE SKIP LOCKED".formatted(table.name(), table.unused());
+        if (table.writtenByTask()
+                && session.query(LOCK_UNCLAIMED, Map.of("id", id), row -> true).isEmpty()) {
+            return true;
+        }
+        String lock = "SELECT * FROM %s WHERE id = :id FOR UPDATE SKIP LOCKED".formatted(table.name());
         String assignments =
                 table.encrypted().stream().map(", %1$s = :%1$s"::formatted).collect(Collectors.joining());
         try {
@@ -230,10 +239,12 @@ final class EncryptionKeyScan {
                     connections.encryptedColumns().keyForWriting());
         }
         completionLogged = complete;
-        if (inTransition && outdatedInPass == 0) {
+        // A long task stays outdated for many passes, which must not read the history without a pause.
+        if (inTransition && (outdatedInPass == 0 || outdatedInPass == outdatedInLastPass)) {
             dueNanos += PAUSE_FACTOR * readingNanos;
         }
         readingNanos = 0;
+        outdatedInLastPass = outdatedInPass;
         outdatedInPass = 0;
         withoutKeyInPass = 0;
     }

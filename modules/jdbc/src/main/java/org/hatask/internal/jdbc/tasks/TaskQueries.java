@@ -334,6 +334,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         Map<String, Object> parameters =
                 new HashMap<>(Map.of("atMost", atMost, "time", after.submittedAt(), "id", after.id()));
         if (taskKey != null) {
+            connections.checkTables(); // Loads the secret of the hash.
             parameters.put("key", connections.encryptedColumns().keyHash(taskKey));
         }
         List<IndexEntry> newest = List.of();

@@ -343,7 +343,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
             assertThat(stranger.abandoned(10)).isEmpty();
             assertThat(stranger.outdated(10)).isEmpty();
             scan(stranger);
-            assertThat(stranger.withoutKey()).isEqualTo(6);
+            assertThat(stranger.withoutKey()).isEqualTo(7);
         }
 
         assertThat(dump()).isEqualTo(before);
@@ -527,6 +527,22 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(store.find(List.of(running.id())))
                 .extracting(TaskRecord::result)
                 .containsExactly("42");
+    }
+
+    @Test
+    void aCheckpointIsEncryptedAgainOnlyBetweenAttempts() {
+        JdbcTaskStore before = open(Mode.ON, OLD, KEY);
+        submitSecret(store);
+        TaskRecord running = claim(before).get(0);
+        JournalStore.Entry checkpoint = new JournalStore.Entry(running, JournalStore.Kind.CHECKPOINT, SECRET, 2);
+        before.journal().write(List.of(checkpoint));
+
+        scan(open(Mode.ON, KEY, OLD));
+        assertThatThrownBy(() -> store.journal().checkpoint(running)).hasMessageContaining("accepted-keys");
+
+        TestWrites.write(before, Transitions.release(running, store.now()));
+        scan(open(Mode.ON, KEY, OLD));
+        assertThat(store.journal().checkpoint(running)).contains(checkpoint);
     }
 
     @Test

@@ -1,17 +1,25 @@
 package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +27,25 @@ import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Changes each column of an encrypted task, as an attacker who can write to the tables but has no key. */
 abstract class TamperingConformanceTest {
+
+    /** The columns that a writer can change, as the security documentation states. None of them selects code or reports success. */
+    private static final List<String> UNPROTECTED = List.of(
+            "version",
+            "due_at",
+            "priority",
+            "key_hash",
+            "place",
+            "predecessor",
+            "attempts_before",
+            "failures",
+            "node_deaths",
+            "claim_no",
+            "cancel_requested",
+            "worker",
+            "last_node_id",
+            "ended_at",
+            "failed_at",
+            "quarantined_from");
 
     abstract JdbcTemplate jdbc();
 
@@ -43,6 +70,14 @@ abstract class TamperingConformanceTest {
                 "schedule_id = 'other'",
                 "schedule_id = NULL",
                 "scheduled_for = expires_at",
+                "failure_of = 'other'",
+                "batch_id = 'other'",
+                "batch_id = NULL",
+                "batch_index = 1",
+                "batch_index = NULL",
+                "provisional = TRUE",
+                "encryption_key = NULL",
+                "running_attempt = '[[1,\"n1\",0,1,2,\"SUCCEEDED\",null,\"RERUN\",false]]'",
                 "arguments = '[]'",
                 "arguments = 'enc:none:W10= enc:none:W10='",
                 "arguments = 'enc:'",
@@ -51,7 +86,7 @@ abstract class TamperingConformanceTest {
                 "progress = 'done'",
                 "failure = '{\"kind\":\"THREW\",\"message\":\"no\"}'",
                 "result = 'null'",
-                "state = 'SUCCEEDED', ended_at = submitted_at");
+                "state = 'STAGED'");
     }
 
     @ParameterizedTest
@@ -64,6 +99,60 @@ abstract class TamperingConformanceTest {
     @ValueSource(strings = {"NULL", "'null'", "''", "arguments", "attempts"})
     void aForgedSuccessInTheHistoryIsNotRead(String result) {
         assertNotRead("ha_task_history", this::cancelled, "state = 'SUCCEEDED', result = " + result);
+    }
+
+    @Test
+    void everyColumnIsTestedOrKnownToBeUnprotected() {
+        Stream<String> forged = forgeries().stream().map(change -> change.split(" ")[0]);
+
+        // Another test moves a row to another id.
+        assertThat(Column.ALL)
+                .extracting(Column::name)
+                .isSubsetOf(Stream.of(forged, Stream.of("id", "checkpoint"), UNPROTECTED.stream())
+                        .flatMap(names -> names)
+                        .toList());
+    }
+
+    @Test
+    void theResultOfAnotherTaskProvesNoSuccess() {
+        TestWrites.write(store(), Transitions.markSucceeded(running(), store().now(), "null"));
+        String result = jdbc().queryForObject("SELECT result FROM ha_task_history", String.class);
+
+        assertNotRead("ha_task_history", this::cancelled, "state = 'SUCCEEDED', result = '" + result + "'");
+    }
+
+    @Test
+    void aStagedChildCannotBeReleased() {
+        assertNotRead("ha_task", () -> submit(TaskState.STAGED), "state = 'PENDING'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "content = '1'",
+                "content = '1', encryption_key = NULL",
+                "children = 1",
+                "content = (SELECT content FROM ha_task_progress)"
+            })
+    void aChangedCheckpointIsNotRead(String change) {
+        TaskRecord task = running();
+        JournalStore journal = store().journal();
+        journal.write(Stream.of(JournalStore.Kind.values())
+                .map(kind -> new JournalStore.Entry(task, kind, "0", 0))
+                .toList());
+        assertThat(journal.checkpoint(task)).isPresent();
+
+        jdbc().update("UPDATE ha_task_checkpoint SET " + change);
+
+        assertThatThrownBy(() -> journal.checkpoint(task)).hasMessageContaining("cannot be read");
+    }
+
+    private TaskRecord running() {
+        TaskRecord task = store().find(List.of(waiting()))
+                .get(0)
+                .claimedBy(new Lease("w.1", "n1"), store().now(), 0, NodeLoss.RERUN);
+        TestWrites.write(store(), task);
+        return task;
     }
 
     private void assertNotRead(String table, Supplier<String> newTask, String change) {
@@ -80,12 +169,20 @@ abstract class TamperingConformanceTest {
     }
 
     private String waiting() {
+        return submit(TaskState.PENDING);
+    }
+
+    private String submit(TaskState state) {
         String id = UUID.randomUUID().toString();
         TaskRecord task = TaskRecord.submitted(
                         id, "mail", "()void", "[]", store().now(), "n1", id, Duration.ZERO, Duration.ofDays(1), 3)
                 .withFlow(new TaskFlow(id, 0, true, null))
                 .withSchedule(new ScheduledRun(id, store().now()))
-                .withOnFailure("refund");
+                .withOnFailure("refund")
+                .edit(draft -> {
+                    draft.state = state;
+                    draft.batch = new BatchMember(id, 0, false);
+                });
         store().submit(List.of(task));
         return id;
     }
