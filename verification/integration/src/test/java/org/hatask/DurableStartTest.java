@@ -7,14 +7,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
+import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -25,7 +28,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.stereotype.Component;
 
-/** Tests a node that gets no response to its claims. */
+/** Tests that a task which must not run twice is recorded as running only when its method is about to be called. */
 @HaClusterTest(
         nodes = 2,
         classes = DurableStartTest.Application.class,
@@ -96,5 +99,19 @@ class DurableStartTest {
         await().until(() -> task(id).state() == TaskState.SUCCEEDED);
         assertThat(RUNS.get(trade)).hasValue(1);
         assertThat(task(id).attempts()).hasSize(1);
+    }
+
+    @Test
+    void aTaskThatFailsOnNodeLossIsNeverClaimedInAdvance() {
+        HaTasks tasks = nodes.master().bean(HaTasks.class);
+        STORE.pause("desk.note");
+        List<String> ids = IntStream.range(0, 100)
+                .mapToObj(i -> tasks.submit("desk.note", "short").id())
+                .toList();
+
+        STORE.resume("desk.note");
+
+        await().until(() -> STORE.find(ids).stream().allMatch(task -> task.state() == TaskState.SUCCEEDED));
+        assertThat(STORE.find(ids)).flatExtracting(TaskRecord::attempts).noneMatch(TaskAttempt::excused);
     }
 }

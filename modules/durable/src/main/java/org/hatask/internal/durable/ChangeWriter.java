@@ -197,13 +197,13 @@ final class ChangeWriter implements AutoCloseable {
                     .toList();
             completeWritten(batch, writer.succeed(successes));
             // These steps need the stored record, because a cancellation may have been requested.
-            completeWritten(batch, writer.change(List.copyOf(batch.keySet()), stored -> Objects.requireNonNull(
-                            batch.get(stored.id()))
-                    .applyTo(stored)));
+            UnaryOperator<TaskRecord> rule =
+                    stored -> Objects.requireNonNull(batch.get(stored.id())).applyTo(stored);
+            completeWritten(batch, writer.change(List.copyOf(batch.keySet()), rule));
             if (!batch.isEmpty()) {
                 checkSkipped(batch);
             }
-        } catch (StoreUnavailableException e) {
+        } catch (StoreUnavailableException | OutOfMemoryError e) {
             throw e;
         } catch (RuntimeException | Error e) {
             // A step that throws, or a record that the store rejects, must not fail the other changes.

@@ -81,12 +81,12 @@ record ClaimReconciler(
             UnaryOperator<TaskRecord> excuse =
                     stored -> Transitions.excuseAttempt(stored, claimed.record().attempt());
             if (excuse.apply(record).nodeDeaths() < record.nodeDeaths()) {
-                return record.state() == TaskState.PARKED
-                        ? writer.restart().apply(record.id(), excuse).isPresent()
-                        : !writer.change(
-                                        List.of(record.id()),
-                                        stored -> stored.state() == TaskState.PARKED ? stored : excuse.apply(stored))
-                                .isEmpty();
+                if (record.state() == TaskState.PARKED) {
+                    return writer.restart().apply(record.id(), excuse).isPresent();
+                }
+                UnaryOperator<TaskRecord> unlessParked =
+                        stored -> stored.state() == TaskState.PARKED ? stored : excuse.apply(stored);
+                return !writer.change(List.of(record.id()), unlessParked).isEmpty();
             }
         }
         return true;

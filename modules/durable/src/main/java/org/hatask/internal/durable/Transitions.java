@@ -272,7 +272,6 @@ public final class Transitions {
             draft.submittedAt = owner.submittedAt();
             draft.submittedBy = owner.submittedBy();
             draft.claimNo = owner.claimNo();
-            draft.version = owner.version();
             // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still
             // runs.
             draft.attempts.addAll(owner.attempts());

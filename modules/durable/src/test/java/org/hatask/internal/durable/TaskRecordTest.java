@@ -133,11 +133,13 @@ class TaskRecordTest {
     }
 
     @Test
-    void aStepKeepsVersionAndIdentity() {
-        TaskRecord task = pending(1).withVersion(7).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN);
-        assertThat(task.version()).isEqualTo(7);
-        assertThat(task.id()).isEqualTo("id");
-        assertThat(task.withVersion(8).version()).isEqualTo(8);
+    void eachClaimHasANewNumberAlsoAfterARelease() {
+        TaskRecord first = running(1);
+        TaskRecord second = restarted(Transitions.release(first, NOW));
+
+        assertThat(second.claimNo()).isEqualTo(2);
+        assertThat(second.hasClaimOf(first)).isFalse();
+        assertThat(Transitions.cancel(second, NOW).hasClaimOf(second)).isTrue();
     }
 
     @Test

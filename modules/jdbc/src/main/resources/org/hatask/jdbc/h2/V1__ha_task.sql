@@ -3,7 +3,6 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
-    version          BIGINT  NOT NULL,
     task             VARCHAR NOT NULL,
     signature        VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,
@@ -67,7 +66,6 @@ CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
-    version          BIGINT  NOT NULL,
     task             VARCHAR NOT NULL,
     signature        VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,

@@ -4,7 +4,6 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
-    version          BIGINT       NOT NULL,
     task             VARCHAR(255) NOT NULL,
     signature        TEXT         NOT NULL,
     state            VARCHAR(100) NOT NULL,
@@ -66,7 +65,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
-    version          BIGINT       NOT NULL,
     task             VARCHAR(255) NOT NULL,
     signature        TEXT         NOT NULL,
     state            VARCHAR(100) NOT NULL,

@@ -4,7 +4,6 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    version          BIGINT           NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
     signature        TEXT             NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,
@@ -72,7 +71,6 @@ CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index) W
 CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    version          BIGINT           NOT NULL,
     task             TEXT COLLATE "C" NOT NULL,
     signature        TEXT             NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,

@@ -77,7 +77,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     public TaskRecord change(TaskRecord changed) {
         assertThat(TestWrites.write(storeUnderTest(), changed)).isTrue();
         TaskRecord kept = find(changed.id());
-        assertThat(kept).isEqualTo(changed.withVersion(changed.version() + 1));
+        assertThat(kept).isEqualTo(changed);
         return kept;
     }
 

@@ -95,7 +95,7 @@ class ChangeWriterTest {
         }
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("a").progress()).isEqualTo("step 19");
-        assertThat(claimed.record().withVersion(0)).isEqualTo(kept("a").withVersion(0));
+        assertThat(claimed.record()).isEqualTo(kept("a"));
     }
 
     @Test

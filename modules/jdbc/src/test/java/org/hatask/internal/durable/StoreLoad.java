@@ -27,14 +27,12 @@ public final class StoreLoad {
         return tasks * 1e9 / (System.nanoTime() - start);
     }
 
-    /** Stores the changes and returns the records with their new versions. Throws on a version conflict. */
+    /** Stores the changes and returns them. Throws if a change is not stored. */
     public static List<TaskRecord> replaceAll(TaskStore store, List<TaskRecord> changed) {
         if (TestWrites.writeAll(store, changed).contains(false)) {
             throw new IllegalStateException("A task was changed concurrently");
         }
-        return changed.stream()
-                .map(task -> task.withVersion(task.version() + 1))
-                .toList();
+        return changed;
     }
 
     /** Runs the work on the given number of threads, which are numbered from 0, and waits for all of them. */

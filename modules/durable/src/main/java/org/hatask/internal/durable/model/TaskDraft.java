@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
 public final class TaskDraft {
 
     public String id = "";
-    public long version;
     public String task = "";
     public String signature = "";
     public String arguments = "";
@@ -44,7 +43,6 @@ public final class TaskDraft {
 
     TaskDraft(TaskRecord record) {
         id = record.id();
-        version = record.version();
         task = record.task();
         signature = record.signature();
         arguments = record.arguments();
@@ -110,7 +108,6 @@ public final class TaskDraft {
     TaskRecord toRecord() {
         return new TaskRecord(
                 id,
-                version,
                 task,
                 signature,
                 arguments,

@@ -5,8 +5,7 @@ import org.hatask.internal.execute.FlowSettings;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the values of a stored task that determine when the task may start, relative to other tasks. Only the priority changes
- * in {@link TaskStore#replace(java.util.List)}.
+ * Holds the values of a stored task that determine when the task may start, relative to other tasks.
  *
  * @param key the text of the {@link org.hatask.TaskKey} argument, of any length and with any characters; null if the task has no key
  * @param priority higher starts first; between {@code -MAX_PRIORITY} and {@link #MAX_PRIORITY}

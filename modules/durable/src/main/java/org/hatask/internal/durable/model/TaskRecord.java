@@ -12,15 +12,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds the stored state of a durable task, which is a stored call of a task method. A store persists all components
- * and calls the constructor to read a record back. A change is a new record, which replaces the stored one only if that
- * has the same {@link #version}. Times are those of the store's clock, truncated to milliseconds. Arguments
+ * and calls the constructor to read a record back. Times are those of the store's clock, truncated to milliseconds. Arguments
  * and result are opaque texts of any Unicode characters.
  *
  * <p>An <em>attempt</em> is one try to execute the method on one node. {@link TaskStore} defines <em>worker</em> and
  * <em>claim</em>.
  *
  * @param id the unique id of the task
- * @param version incremented by the store with every change; 0 before the submission
  * @param task the name of the task
  * @param signature the signature of the method at the submission
  * @param arguments the serialized arguments
@@ -55,7 +53,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record TaskRecord(
         String id,
-        long version,
         String task,
         String signature,
         String arguments,
@@ -240,11 +237,6 @@ public record TaskRecord(
         return state == TaskState.RUNNING ? attempts.subList(0, attempts.size() - 1) : attempts;
     }
 
-    /** Returns the same record with another version. */
-    public TaskRecord withVersion(long newVersion) {
-        return edit(draft -> draft.version = newVersion);
-    }
-
     /** Returns the same record as the run of a schedule. */
     public TaskRecord withSchedule(ScheduledRun run) {
         return edit(draft -> draft.schedule = run);
@@ -263,11 +255,9 @@ public record TaskRecord(
     /**
      * Returns the record without its payloads: arguments, result and serialized exception are left out,
      * and a long {@linkplain TaskFlow#key task key} is cut.
-     * A summary has a version that no stored task has, so it cannot replace the whole record by mistake.
      */
     public TaskRecord summary() {
         return edit(draft -> {
-            draft.version = -1;
             draft.arguments = "";
             draft.result = null;
             draft.failure = failure == null ? null : new TaskFailure(failure.kind(), failure.message(), null);

@@ -47,8 +47,8 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *
-     * @param tasks records with version 0 and new ids
-     * @return the stored record of each task, with its version and in the same order; for a known idempotency key, the earlier record
+     * @param tasks records with new ids
+     * @return the stored record of each task, in the same order; for a known idempotency key, the earlier record
      * @throws org.hatask.TaskStoreException if a task is too large, which the message names, or the store is full; no task is stored
      */
     List<TaskRecord> submit(List<TaskRecord> tasks);
@@ -71,13 +71,6 @@ public interface TaskStore extends AutoCloseable {
 
     /** Returns the task with this name and idempotency key. Both are compared exactly. */
     Optional<TaskRecord> find(String taskName, String idempotencyKey);
-
-    /**
-     * Replaces each task whose stored version equals the version of the given record, and increments the stored version by one.
-     *
-     * @return whether each task was replaced, in the same order
-     */
-    List<Boolean> replace(List<TaskRecord> changed);
 
     /**
      * Stores successes without reading the tasks. Skips a task if its claim has ended, its cancellation was requested or its row is
@@ -198,7 +191,7 @@ public interface TaskStore extends AutoCloseable {
      *       predecessor.
      * </ul>
      *
-     * @param task a record with version 0 and a new id
+     * @param task a record with a new id
      * @return the stored record that now owns the key
      */
     TaskRecord replaceWaiting(TaskRecord task);

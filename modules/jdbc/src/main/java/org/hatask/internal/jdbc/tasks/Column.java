@@ -65,9 +65,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
                     ColumnType.FLAG,
                     task -> task.batch() == null ? null : task.batch().provisional()));
 
-    /** The columns that every update writes. Writing a task increments its version. */
+    /** The columns that an update may write. */
     static final List<Column> UPDATED_COLUMNS = List.of(
-            number("version", task -> task.version() + 1),
             text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
             number("claim_no", TaskRecord::claimNo),
@@ -164,9 +163,7 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         // All encrypted values are bound to the authenticated columns.
         return !boundTo(change.before()).equals(boundTo(change.after()))
                 ? UPDATED_COLUMNS
-                : UPDATED_COLUMNS.stream()
-                        .filter(differs.or(column -> column.name.equals("version")))
-                        .toList();
+                : UPDATED_COLUMNS.stream().filter(differs).toList();
     }
 
     private static Column text(String name, Function<TaskRecord, @Nullable Object> value) {
@@ -252,9 +249,9 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         return "CAST(:" + name + " AS " + kind.postgreSqlType + "[])";
     }
 
-    /** Returns the parameters that write these columns of one task, and its {@code id} and {@code oldVersion}. */
+    /** Returns the parameters that write these columns of one task, and its {@code id}. */
     static Map<String, Object> values(List<Column> columns, TaskRecord task, EncryptedColumns encrypted) {
-        Map<String, Object> values = new HashMap<>(Map.of("id", task.id(), "oldVersion", task.version()));
+        Map<String, Object> values = new HashMap<>(Map.of("id", task.id()));
         for (Column column : columns) {
             values.put(column.name, SqlSession.nullable(column.stored(task, encrypted), column.kind.sqlType));
         }
@@ -265,7 +262,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     static Map<String, Object> arrays(List<Column> columns, List<TaskRecord> tasks, EncryptedColumns encrypted) {
         Map<String, Object> arrays = new HashMap<>();
         arrays.put("id", tasks.stream().map(TaskRecord::id).toArray(String[]::new));
-        arrays.put("oldVersion", tasks.stream().map(TaskRecord::version).toArray(Long[]::new));
         for (Column column : columns) {
             Object[] values =
                     tasks.stream().map(task -> column.stored(task, encrypted)).toArray(column.kind.newArray);

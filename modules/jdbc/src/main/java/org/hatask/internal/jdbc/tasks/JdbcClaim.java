@@ -92,8 +92,8 @@ final class JdbcClaim {
                   AND {workerIsActive}),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
-            SET version = LEAST(version, {maxVersion}) + 1, state = 'RUNNING', worker = :worker, last_node_id = :node,
-                claim_no = LEAST(claim_no, {maxVersion}) + 1,
+            SET state = 'RUNNING', worker = :worker, last_node_id = :node,
+                claim_no = LEAST(claim_no, {maxClaimNo}) + 1,
                 -- The rule of ClaimRequest.claim.
                 running_attempt = (CASE WHEN :inAdvance AND (state = 'RETRY_WAIT' OR last_node_id IS NULL)
                     THEN CAST(:excusedAttempts AS text[]) ELSE CAST(:attempts AS text[]) END)[array_position(CAST(:tasks AS text[]), task)]
@@ -119,7 +119,7 @@ final class JdbcClaim {
             .replace("{claimable}", claimable("c.signature", "c.left_millis"))
             .replace("{overdueRank}", Integer.toString(OVERDUE_RANK))
             .replace("{skipped}", Integer.toString(MAX_SKIPPED))
-            .replace("{maxVersion}", Long.toString(TaskRows.MAX_VERSION));
+            .replace("{maxClaimNo}", Long.toString(TaskRows.MAX_COUNTER));
 
     private static final String CLAIM_IN_POSTGRESQL = DueQueues.WITH_HEADS_IN_POSTGRESQL + CLAIM_FROM_HEADS;
 
@@ -263,7 +263,7 @@ final class JdbcClaim {
 
         TaskUpdates.writeClaims(
                 session, locked.map(task -> request.claim(task, now)).tasks(), connections);
-        return locked.map(task -> task.withVersion(task.version() + 1));
+        return locked;
     }
 
     /** Returns the ranges of each rank, the highest rank first. */

@@ -342,11 +342,6 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
-    public List<Boolean> replace(List<TaskRecord> changed) {
-        return connections.runInTransaction(session -> updates.replaceEach(session, changed));
-    }
-
-    @Override
     public Set<String> succeed(List<TaskRecord> succeeded) {
         return succeeded.isEmpty() ? Set.of() : updates.succeed(succeeded);
     }

@@ -195,10 +195,7 @@ final class LaneTasks {
                 .map(task -> request.claim(task, now))
                 .toList();
         TaskUpdates.writeClaims(session, changed, connections);
-        List<TaskRecord> stored = changed.stream()
-                .map(task -> task.withVersion(task.version() + 1))
-                .toList();
-        claimed.tasks().addAll(stored);
+        claimed.tasks().addAll(changed);
     }
 
     /** Adds the parameters that are the same for all tasks. */

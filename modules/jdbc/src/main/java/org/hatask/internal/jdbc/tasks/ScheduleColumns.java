@@ -175,7 +175,7 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                         row.getString("failed_run_id"),
                         readTime(row, "busy_until")));
         Objects.requireNonNull(encryption.open(location + plainValues(schedule), "seal", row));
-        if (schedule.version() > TaskRows.MAX_VERSION || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
+        if (schedule.version() > TaskRows.MAX_COUNTER || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
             throw new IllegalArgumentException(
                     "its version is out of range, or due_at does not match its other columns");
         }

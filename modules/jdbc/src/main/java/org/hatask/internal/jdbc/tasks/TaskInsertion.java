@@ -89,8 +89,7 @@ final class TaskInsertion {
         List<TaskRecord> newTasks = new ArrayList<>();
         for (TaskRecord task : tasks) {
             TaskRecord owner = IdempotencyKey.of(task).map(owners::get).orElse(task);
-            // Version 0 marks a task of this submission, whose row is inserted with version 1.
-            stored.add(owner.version() == 0 ? owner.withVersion(1) : owner);
+            stored.add(owner);
             if (owner == task) {
                 newTasks.add(task);
             }

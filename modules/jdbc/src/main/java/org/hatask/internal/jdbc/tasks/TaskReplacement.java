@@ -84,7 +84,7 @@ record TaskReplacement(
                 tasks,
                 LaneSignals.writeWithPositions(session, tasks, connections.encryptedColumns()),
                 connections.encryptedColumns());
-        return next.withVersion(next.version() + 1);
+        return next;
     }
 
     /** The task keeps its position in the order of its key. With another key, it becomes the last task of that key. */
@@ -109,7 +109,7 @@ record TaskReplacement(
                     .forEach(place -> values.put(Column.POSITION, place));
             session.update(OVERWRITE, values);
         }
-        return next.withVersion(next.version() + 1);
+        return next;
     }
 
     /** Returns the current state of the owner, and locks the owner if it waits. Empty if the owner cannot be read. */

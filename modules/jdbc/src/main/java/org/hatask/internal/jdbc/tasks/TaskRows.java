@@ -38,10 +38,9 @@ final class TaskRows {
     static final String NO_ATTEMPTS = "[]";
 
     /**
-     * No real task is changed this many times. A row with a higher version is quarantined before the version can
-     * overflow.
+     * No real claim number or version is this high. A row with a higher one is quarantined before the number can overflow.
      */
-    static final long MAX_VERSION = Long.MAX_VALUE / 2;
+    static final long MAX_COUNTER = Long.MAX_VALUE / 2;
 
     private static final String FIND = """
             -- No index matches CONCAT, so the database looks up the ids instead of scanning all rows of the cluster.
@@ -154,12 +153,8 @@ final class TaskRows {
     }
 
     private TaskRecord read(ResultSet row, boolean withPayloads) throws SQLException {
-        long version = row.getLong("version");
-        if (version < 0 || version > MAX_VERSION) {
-            throw new IllegalArgumentException("its version is out of range");
-        }
         long claimNo = row.getLong("claim_no");
-        if (claimNo < 0 || claimNo > MAX_VERSION) {
+        if (claimNo < 0 || claimNo > MAX_COUNTER) {
             throw new IllegalArgumentException("its claim number is out of range");
         }
         TaskState state =
@@ -176,7 +171,6 @@ final class TaskRows {
         String failure = open(row, boundTo, "failure", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
-                version,
                 row.getString("task"),
                 row.getString("signature"),
                 Objects.requireNonNullElse(open(row, boundTo, "arguments", withPayloads), ""),

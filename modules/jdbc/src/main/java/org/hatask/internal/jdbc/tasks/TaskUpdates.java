@@ -28,7 +28,7 @@ import org.hatask.internal.jdbc.SqlSession;
 record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
     private static final List<Column> CLAIM_COLUMNS = Stream.of(
-                    "version", "state", "claim_no", "worker", "last_node_id", "running_attempt")
+                    "state", "claim_no", "worker", "last_node_id", "running_attempt")
             .map(Column::named)
             .toList();
 
@@ -51,16 +51,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /** The columns that identify a claim, and those that a success changes. */
     static final List<Column> SUCCESS_COLUMNS = Stream.of(
-                    "id",
-                    "claim_no",
-                    "version",
-                    "state",
-                    "ended_at",
-                    "failed_at",
-                    "attempts",
-                    "progress",
-                    "result",
-                    "failure")
+                    "id", "claim_no", "state", "ended_at", "failed_at", "attempts", "progress", "result", "failure")
             .map(Column::named)
             .toList();
 
@@ -130,7 +121,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         List<TaskRecord> held = tasks.stream()
                 .filter(task -> claims.contains(Map.entry(task.id(), task.claimNo())))
                 .toList();
-        moveToHistory(session, held, connections);
+        moveToHistory(session, held);
         return Set.copyOf(ids(held));
     }
 
@@ -165,40 +156,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 SqlSession.partition(ids.stream().distinct().sorted().toList())) {
             locked.select(ifLocked.in(LOCK), Map.of("ids", part));
         }
-        return changeLocked(session, locked.tasks(), rule, connections);
-    }
-
-    /** Writes changes that were derived from an earlier read, except for tasks that differ by now. Returns whether all were written. */
-    boolean writeIfUnchanged(SqlSession session, List<TaskChange> changes) throws SQLException {
-        Map<TaskRecord, TaskRecord> next = new HashMap<>();
-        changes.forEach(change -> next.put(change.before(), change.after()));
-        return change(session, ids(next.keySet()), IfLocked.SKIP, stored -> next.getOrDefault(stored, stored))
-                        .size()
-                == next.size();
-    }
-
-    boolean replace(SqlSession session, List<TaskRecord> changed) throws SQLException {
-        return !replaceEach(session, changed).contains(false);
-    }
-
-    List<Boolean> replaceEach(SqlSession session, List<TaskRecord> changed) throws SQLException {
-        List<TaskChange> changes = change(session, ids(changed), IfLocked.WAIT, stored -> changed.stream()
-                .filter(task -> task.id().equals(stored.id()) && task.version() == stored.version())
-                .findFirst()
-                .orElse(stored));
-        return changed.stream()
-                .map(task -> changes.stream().anyMatch(change -> change.after() == task))
-                .toList();
-    }
-
-    /** Applies a rule to tasks that the transaction has already locked and read. */
-    static List<TaskChange> changeLocked(
-            SqlSession session,
-            List<TaskRecord> locked,
-            UnaryOperator<TaskRecord> rule,
-            TaskStoreConnections connections)
-            throws SQLException {
-        List<TaskChange> changes = locked.stream()
+        List<TaskChange> changes = locked.tasks().stream()
                 .map(task -> new TaskChange(task, rule.apply(task)))
                 .filter(change -> change.after() != change.before())
                 .toList();
@@ -218,13 +176,21 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         for (Map.Entry<List<Column>, List<TaskRecord>> group : byColumns.entrySet()) {
             session.batch(update(group.getKey()), group.getValue(), task -> connections.values(group.getKey(), task));
         }
-        moveToHistory(session, finished, connections);
+        moveToHistory(session, finished);
         LaneSignals.write(session, changes.stream().map(TaskChange::after).toList(), connections.encryptedColumns());
         return changes;
     }
 
-    private static void moveToHistory(SqlSession session, List<TaskRecord> tasks, TaskStoreConnections connections)
-            throws SQLException {
+    /** Writes changes that were derived from an earlier read, except for tasks that differ by now. Returns whether all were written. */
+    boolean writeIfUnchanged(SqlSession session, List<TaskChange> changes) throws SQLException {
+        Map<TaskRecord, TaskRecord> next = new HashMap<>();
+        changes.forEach(change -> next.put(change.before(), change.after()));
+        return change(session, ids(next.keySet()), IfLocked.SKIP, stored -> next.getOrDefault(stored, stored))
+                        .size()
+                == next.size();
+    }
+
+    private void moveToHistory(SqlSession session, List<TaskRecord> tasks) throws SQLException {
         session.batch(INSERT_INTO_HISTORY, tasks, task -> connections.values(Column.IN_HISTORY, task));
         session.batch(TaskHistory.DELETE, tasks, task -> Map.of("id", task.id()));
     }

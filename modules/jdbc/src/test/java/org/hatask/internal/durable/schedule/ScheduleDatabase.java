@@ -67,7 +67,7 @@ final class ScheduleDatabase implements AutoCloseable {
 
     TaskRecord write(TaskRecord changed) {
         assertThat(TestWrites.write(store, changed)).isTrue();
-        return changed.withVersion(changed.version() + 1);
+        return changed;
     }
 
     TaskRecord start(TaskRecord run, NodeLoss onNodeLoss) {

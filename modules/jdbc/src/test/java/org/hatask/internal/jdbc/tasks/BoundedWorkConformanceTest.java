@@ -430,7 +430,7 @@ abstract class BoundedWorkConformanceTest {
                 "cancel_requested", "FALSE",
                 "arguments", "'[]'",
                 "attempts", "'[]'"));
-        columns.putAll(Map.of("version", "1", "max_attempts", "1", "attempts_before", "0", "node_deaths", "0"));
+        columns.putAll(Map.of("max_attempts", "1", "attempts_before", "0", "node_deaths", "0"));
         columns.put("cluster", "'shop'");
         columns.putAll(special);
         columns.replaceAll((name, value) ->

@@ -164,7 +164,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 .toList()));
         all.addAll(to.submit(List.of(
                 task("bill").arguments(ARGUMENTS).delay(Duration.ofDays(30)).build(to))));
-        changed.forEach(task -> all.add(task.withVersion(task.version() + 1)));
+        all.addAll(changed);
         return all;
     }
 
@@ -375,8 +375,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
                 TaskRecord task = submitSecret(pair.get(0));
                 TaskRecord ended = Transitions.markSucceeded(claim(pair.get(1)).get(0), store.now(), "42");
                 assertThat(TestWrites.write(pair.get(1), ended)).isTrue();
-                assertThat(pair.get(0).find(List.of(task.id())))
-                        .containsExactly(ended.withVersion(ended.version() + 1));
+                assertThat(pair.get(0).find(List.of(task.id()))).containsExactly(ended);
             }
         }
     }

@@ -691,7 +691,7 @@ public abstract class FlowControlConformanceTest {
 
     private TaskRecord change(TaskRecord changed) {
         assertThat(TestWrites.write(store, changed)).isTrue();
-        return changed.withVersion(changed.version() + 1);
+        return changed;
     }
 
     private static String key(TaskRecord task) {

@@ -712,7 +712,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .containsEntry(TaskState.PENDING, 1L)
                 .containsEntry(TaskState.CANCELLED, 1L);
         assertThat(submit(task("mail").key("done").build(newest))).isEqualTo(done);
-        assertThat(TestWrites.write(newest, done.withVersion(7))).isFalse();
+        assertThat(TestWrites.write(newest, done)).isFalse();
         assertThat(newest.prune(newest.now().plusSeconds(60), 10)).isEqualTo(1);
         assertThat(ids("ha_task_history")).isEmpty();
         TaskRecord again = task("mail").key("done").build(newest);
@@ -756,11 +756,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         TaskRecord claimed = newest.claim(request("w.1", ALL, 10)).get(0);
         assertThat(claimed)
                 .isEqualTo(task.claimedBy(
-                                new Lease("w.1", "n1"),
-                                claimed.attempts().get(0).startedAt(),
-                                WANTED.epoch(),
-                                NodeLoss.RERUN)
-                        .withVersion(task.version() + 1));
+                        new Lease("w.1", "n1"), claimed.attempts().get(0).startedAt(), WANTED.epoch(), NodeLoss.RERUN));
         assertThat(find(task.id())).isEqualTo(claimed);
     }
 

@@ -158,7 +158,7 @@ public abstract class ScheduleTableConformanceTest {
                         List.of(new TaskChange(run.withOnFailure("outdated"), Transitions.cancel(run, NOW)))))
                 .isFalse();
 
-        assertThat(store.find(List.of("r1", "r2"))).containsExactly(run.withVersion(1));
+        assertThat(store.find(List.of("r1", "r2"))).containsExactly(run);
         assertThat(schedules.isOpen("r1")).isTrue();
         schedules.delete(second);
         assertThat(schedules.find(first.key())).isEmpty();

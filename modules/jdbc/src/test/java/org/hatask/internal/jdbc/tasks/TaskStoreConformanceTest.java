@@ -113,7 +113,7 @@ public abstract class TaskStoreConformanceTest {
     void aSubmittedTaskIsStoredUnchanged() {
         TaskRecord task = task("mail").build(store);
         TaskRecord kept = submit(task);
-        assertThat(kept.withVersion(0)).isEqualTo(task);
+        assertThat(kept).isEqualTo(task);
         assertThat(find(task.id())).isEqualTo(kept);
     }
 
@@ -220,7 +220,7 @@ public abstract class TaskStoreConformanceTest {
                         .build(store))
                 .toList();
         List<TaskRecord> kept = store.submit(tasks);
-        assertThat(kept.stream().map(task -> task.withVersion(0))).isEqualTo(tasks);
+        assertThat(kept).isEqualTo(tasks);
         assertThat(store.find(tasks.stream().map(TaskRecord::id).toList())).containsExactlyInAnyOrderElementsOf(kept);
     }
 
@@ -286,7 +286,6 @@ public abstract class TaskStoreConformanceTest {
         assertThat(kept)
                 .map(CompletableFuture::join)
                 .allMatch(task -> task.equals(find(task.id())))
-                .map(task -> task.withVersion(0))
                 .isEqualTo(tasks);
     }
 
@@ -329,8 +328,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(store.succeed(successes)).containsExactly(claimed.get(0).id());
         assertThat(store.succeed(successes)).isEmpty();
 
-        assertThat(find(claimed.get(0).id()).withVersion(0))
-                .isEqualTo(successes.get(0).withVersion(0));
+        assertThat(find(claimed.get(0).id())).isEqualTo(successes.get(0));
         assertThat(others).allSatisfy(task -> assertThat(find(task.id())).isEqualTo(task));
     }
 
@@ -389,7 +387,7 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aTaskThatIsNotStoredCannotBeChanged() {
-        TaskRecord task = task("mail").build(store).withVersion(1);
+        TaskRecord task = task("mail").build(store);
         assertThat(TestWrites.write(store, cancel(task, store.now()))).isFalse();
         assertThat(store.find(List.of(task.id()))).isEmpty();
     }
@@ -430,7 +428,7 @@ public abstract class TaskStoreConformanceTest {
 
         assertThat(find(failing.id()).state()).isEqualTo(TaskState.FAILED);
         assertThat(store.find(handlers.values().stream().map(TaskRecord::id).toList()))
-                .containsExactly(handlers.get(failing.id()).withVersion(1));
+                .containsExactly(handlers.get(failing.id()));
     }
 
     @Test
@@ -447,7 +445,7 @@ public abstract class TaskStoreConformanceTest {
 
         assertThat(won).containsOnlyOnce(true);
         assertThat(store.find(handlers.stream().map(TaskRecord::id).toList()))
-                .containsExactly(handlers.get(won.indexOf(true)).withVersion(1));
+                .containsExactly(handlers.get(won.indexOf(true)));
     }
 
     // Workers
@@ -1055,7 +1053,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(find(first.id()))
                 .isEqualTo(replaced)
                 .usingRecursiveComparison()
-                .ignoringFields("id", "version", "submittedAt")
+                .ignoringFields("id", "submittedAt")
                 .isEqualTo(update);
         assertThat(store.waiting()).containsExactly(new WaitingTasks("mail", "(int)void", 1, 0));
     }
@@ -1209,7 +1207,7 @@ public abstract class TaskStoreConformanceTest {
     TaskRecord change(TaskRecord changed) {
         assertThat(TestWrites.write(store, changed)).isTrue();
         TaskRecord kept = find(changed.id());
-        assertThat(kept).isEqualTo(changed.withVersion(changed.version() + 1));
+        assertThat(kept).isEqualTo(changed);
         return kept;
     }
 
