@@ -36,6 +36,7 @@ import org.hatask.internal.dispatch.RoleRouter;
 import org.hatask.internal.dispatch.Strategies;
 import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.dispatch.TaskLoadBalancer;
+import org.hatask.internal.durable.DurableDependencies;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transaction;
@@ -401,7 +402,7 @@ public class HaAutoConfiguration {
         TaskManager manager = new TaskManager(
                 store,
                 () -> workerSettings(properties.durable(), executor, registrar.registry(), beans),
-                new TaskManager.DurableDependencies(
+                new DurableDependencies(
                         cluster,
                         coordination,
                         masterships,

@@ -308,4 +308,10 @@ public final class AttemptJournal implements Journal {
             }
         }
     }
+
+    /** Returns {@link OnFailure#skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */
+    public static boolean currentTaskSkipsDefault() {
+        return Journal.current() instanceof AttemptJournal journal
+                && OnFailure.skipsDefault(journal.record().onFailure());
+    }
 }

@@ -54,7 +54,7 @@ final class AttemptRunner {
     private final TaskStore store;
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
-    private final TaskManager.DurableDependencies dependencies;
+    private final DurableDependencies dependencies;
     private final TaskExecutor executor;
     private final ArgumentCodec codec;
     private final TaskRegistry registry;
@@ -101,7 +101,7 @@ final class AttemptRunner {
             TaskChanges writer,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
-            TaskManager.DurableDependencies dependencies,
+            DurableDependencies dependencies,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             BiFunction<TaskDefinition, String, BatchResult> batchResults,
             Duration pollInterval,

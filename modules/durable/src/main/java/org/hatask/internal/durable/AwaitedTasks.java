@@ -27,9 +27,9 @@ final class AwaitedTasks {
     private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
 
     private final TaskStore store;
-    private final TaskManager.DurableDependencies dependencies;
+    private final DurableDependencies dependencies;
 
-    AwaitedTasks(TaskStore store, TaskManager.DurableDependencies dependencies) {
+    AwaitedTasks(TaskStore store, DurableDependencies dependencies) {
         this.store = store;
         this.dependencies = dependencies;
     }

@@ -68,7 +68,7 @@ final class DurableRuntime {
     private final LongRunDetector longRuns;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
-    DurableRuntime(TaskManager manager, TaskManager.DurableDependencies dependencies, WorkerSettings settings) {
+    DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
         TaskStore store = manager.store();
         TaskStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();

@@ -26,7 +26,6 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
-import org.hatask.TaskStoreException;
 import org.hatask.TaskSubmission;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
@@ -118,15 +117,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
         return new PreparedSubmission(checkCall(task, arguments));
     }
-
-    /**
-     * A call whose task and arguments were validated.
-     *
-     * @param arguments the serialized arguments
-     * @param taskKey the text of the {@link org.hatask.TaskKey} argument; null if the task has no key
-     */
-    public record CheckedCall(
-            TaskDefinition task, String arguments, @Nullable String taskKey) {}
 
     /**
      * Validates and authorizes a call by task name, and serializes its arguments.
@@ -311,7 +301,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                             timeToLive,
                             task.retry().maxAttempts())
                     .withFlow(flow)
-                    .withOnFailure(OnFailure.describe(registry.get(), task, OnFailure.currentTaskSkipsDefault()));
+                    .withOnFailure(OnFailure.describe(registry.get(), task, AttemptJournal.currentTaskSkipsDefault()));
         }
     }
 
@@ -357,7 +347,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                 stored.accept(storedRecords);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
-                records.forEach(record -> requireFit(store, record));
+                records.forEach(record -> PayloadLimit.requireFit(store, record));
                 List<TaskRecord> expected = IntStream.range(0, ids.size())
                         .mapToObj(i -> expectedRecord(records.get(i), submissions.get(i).replaces))
                         .toList();
@@ -388,7 +378,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         if (submissions.stream().noneMatch(submission -> submission.replaces)) {
             return store.submit(records);
         }
-        records.forEach(record -> requireFit(store, record));
+        records.forEach(record -> PayloadLimit.requireFit(store, record));
         List<TaskRecord> stored = new ArrayList<>();
         for (int i = 0; i <= records.size(); i++) {
             boolean replaces = i < records.size() && submissions.get(i).replaces;
@@ -400,17 +390,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             }
         }
         return stored;
-    }
-
-    /** Throws if the task is too large, while the transaction can still be rolled back. */
-    public static void requireFit(TaskStore store, TaskRecord record) {
-        if (!store.fits(record)) {
-            throw new TaskStoreException(
-                    "The arguments of task " + record.task() + " are too large for the task store: "
-                            + record.arguments().length() + " characters of JSON. The task is not submitted. Keep large"
-                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit.",
-                    null);
-        }
     }
 
     /**
@@ -467,7 +446,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                                         + " or let a child submit this task.");
                     }
                     TaskRecord child = submission.toRecord(manager.nextId(), now);
-                    requireFit(store, child);
+                    PayloadLimit.requireFit(store, child);
                     return child;
                 })
                 .toList());

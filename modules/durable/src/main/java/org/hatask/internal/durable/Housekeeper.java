@@ -74,7 +74,7 @@ final class Housekeeper {
         if (!lease.isHeld()) {
             return false;
         }
-        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        IndependentSteps steps = new IndependentSteps();
         jobs.forEach(job -> steps.run(job::runIfDue));
         steps.throwIfFailed();
         return jobs.stream().anyMatch(job -> job.hasWorkLeft);

@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import java.util.Optional;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.OneLine;
@@ -71,11 +70,5 @@ public record OnFailure(@Nullable Handler handler, boolean skipsDefault) {
 
     static boolean skipsDefault(@Nullable String json) {
         return read(json).orElse(NOTHING).skipsDefault();
-    }
-
-    /** Returns {@link #skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */
-    public static boolean currentTaskSkipsDefault() {
-        return Journal.current() instanceof AttemptJournal journal
-                && skipsDefault(journal.record().onFailure());
     }
 }

@@ -3,6 +3,7 @@ package org.hatask.internal.durable;
 import java.util.Collection;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,17 @@ public record PayloadLimit(int characters) {
                                 + " Store large data elsewhere and submit a reference.",
                         null);
             }
+        }
+    }
+
+    /** Throws if the task is too large, while the transaction can still be rolled back. */
+    public static void requireFit(TaskStore store, TaskRecord record) {
+        if (!store.fits(record)) {
+            throw new TaskStoreException(
+                    "The arguments of task " + record.task() + " are too large for the task store: "
+                            + record.arguments().length() + " characters of JSON. The task is not submitted. Keep large"
+                            + " data elsewhere and submit a reference; ha.task-store.max-payload sets the limit.",
+                    null);
         }
     }
 }

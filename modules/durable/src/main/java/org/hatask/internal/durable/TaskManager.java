@@ -10,20 +10,14 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
 import org.hatask.TaskState;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Store;
-import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskChange;
@@ -33,11 +27,9 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.schedule.Schedules;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
@@ -64,28 +56,6 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     private volatile Optional<CoordinatedScheduler> coordinated = Optional.empty();
 
     private volatile Duration clockOffset = Duration.ZERO;
-
-    /**
-     * The components of the engine that durable tasks use.
-     *
-     * @param registry supplies the tasks of this node, once the application has started
-     * @param directCalls supplies the totals of the direct calls from this node, by task name
-     * @param isScheduleEnabled whether this node declares the schedule of a {@code @Scheduled} task
-     * @param callbacks runs the application's callbacks on result futures
-     * @param events publishes application events
-     */
-    public record DurableDependencies(
-            ClusterState cluster,
-            Store coordination,
-            Mastership mastership,
-            TaskExecutor executor,
-            LinkTransport links,
-            ArgumentCodec codec,
-            Supplier<TaskRegistry> registry,
-            Supplier<Map<String, TaskStatistics.Totals>> directCalls,
-            Predicate<TaskDefinition> isScheduleEnabled,
-            Executor callbacks,
-            Consumer<Object> events) {}
 
     /**
      * Creates a manager that is not running yet.

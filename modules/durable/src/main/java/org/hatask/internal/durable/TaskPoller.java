@@ -53,7 +53,7 @@ final class TaskPoller {
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
-    private final TaskManager.DurableDependencies dependencies;
+    private final DurableDependencies dependencies;
     private final ClusterLimits limits;
     private final ClaimPacer pacer;
     private final TaskRegistry registry;
@@ -74,7 +74,7 @@ final class TaskPoller {
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
-            TaskManager.DurableDependencies dependencies,
+            DurableDependencies dependencies,
             ClusterLimits limits,
             ClaimPacer pacer,
             WorkerSettings settings,

@@ -97,7 +97,7 @@ final class TaskWorker {
             TaskChanges writer,
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
-            TaskManager.DurableDependencies dependencies,
+            DurableDependencies dependencies,
             ClusterLimits limits,
             Predicate<String> awaitsResult,
             Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,

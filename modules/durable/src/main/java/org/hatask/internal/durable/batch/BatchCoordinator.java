@@ -9,9 +9,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
+import org.hatask.internal.durable.IndependentSteps;
 import org.hatask.internal.durable.PeriodicJob;
 import org.hatask.internal.durable.TaskStoreMonitor;
-import org.hatask.internal.durable.TaskSupervisor;
 import org.hatask.internal.durable.model.TaskStore;
 
 /**
@@ -107,7 +107,7 @@ final class BatchCoordinator {
     }
 
     private void advance(List<Batch> batches) {
-        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        IndependentSteps steps = new IndependentSteps();
         for (Batch batch : batches) {
             steps.run(() -> {
                 if (step.test(batch)) {

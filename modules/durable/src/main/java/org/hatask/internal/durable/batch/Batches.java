@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
-import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.DurableDependencies;
 import org.hatask.internal.durable.TaskStoreMonitor;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -54,7 +54,7 @@ public final class Batches {
     public Batches(
             TaskStore tasks,
             TaskStore reserved,
-            TaskManager.DurableDependencies dependencies,
+            DurableDependencies dependencies,
             Duration retention,
             Supplier<String> ids,
             Consumer<String> announce,

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.AttemptJournal;
 import org.hatask.internal.durable.OnFailure;
 import org.hatask.internal.durable.RecordedCall;
 import org.hatask.internal.durable.model.BatchMember;
@@ -24,7 +25,7 @@ record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> i
             declare(draft, task);
             draft.state = TaskState.STAGED;
             draft.batch = new BatchMember(batchId, null, true);
-            draft.onFailure = OnFailure.describe(registry, task, OnFailure.currentTaskSkipsDefault());
+            draft.onFailure = OnFailure.describe(registry, task, AttemptJournal.currentTaskSkipsDefault());
         });
     }
 

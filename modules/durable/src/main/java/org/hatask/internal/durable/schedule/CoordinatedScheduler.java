@@ -22,8 +22,8 @@ import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.durable.DurableDependencies;
 import org.hatask.internal.durable.TaskFailures;
-import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.Journal;
@@ -48,7 +48,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
     private final List<TaskDefinition> tasks;
-    private final TaskManager.DurableDependencies dependencies;
+    private final DurableDependencies dependencies;
     private final InstantSource clock;
     private final CoordinatedRecords records;
     private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-schedules-"));
@@ -64,8 +64,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private record OwnAttempt(Attempt attempt, CompletableFuture<Outcome> outcome) {}
 
-    public CoordinatedScheduler(
-            List<TaskDefinition> tasks, TaskManager.DurableDependencies dependencies, InstantSource clock) {
+    public CoordinatedScheduler(List<TaskDefinition> tasks, DurableDependencies dependencies, InstantSource clock) {
         this.tasks = tasks;
         this.dependencies = dependencies;
         this.clock = clock;

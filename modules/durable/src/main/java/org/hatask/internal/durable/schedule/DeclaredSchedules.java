@@ -14,7 +14,7 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.TaskSupervisor;
+import org.hatask.internal.durable.IndependentSteps;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -113,7 +113,7 @@ final class DeclaredSchedules {
             return false;
         }
         Set<String> ownRows = new HashSet<>();
-        TaskSupervisor.IndependentSteps steps = new TaskSupervisor.IndependentSteps();
+        IndependentSteps steps = new IndependentSteps();
         for (TaskDefinition task : node.declaredTasks()) {
             List<Schedule> found = findAll(task);
             found.forEach(schedule -> ownRows.add(schedule.key().task()));

@@ -6,6 +6,7 @@ import java.util.function.Function;
 import org.hatask.HaSchedule;
 import org.hatask.HaSchedules;
 import org.hatask.Timing;
+import org.hatask.internal.durable.CheckedCall;
 import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.Transaction;
@@ -41,7 +42,7 @@ public final class DurableSchedules implements HaSchedules {
             throw new IllegalArgumentException(
                     "The id of a schedule must not contain the character NUL, which databases cannot store.");
         }
-        DurableTasks.CheckedCall call = tasks.checkScheduledCall(task, arguments);
+        CheckedCall call = tasks.checkScheduledCall(task, arguments);
         if (manager.limits().isOrdered(call.task().name())) {
             throw new IllegalArgumentException(
                     "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"

@@ -17,7 +17,8 @@ import org.hatask.HaSchedule;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
-import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.CheckedCall;
+import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.TaskRuns;
@@ -72,7 +73,7 @@ public final class Schedules {
     }
 
     /** Stores a schedule, or changes the schedule with the same id. Writes nothing if the schedule is unchanged. */
-    HaSchedule put(DurableTasks.CheckedCall call, String id, Timing timing) {
+    HaSchedule put(CheckedCall call, String id, Timing timing) {
         Schedule wanted = newSchedule(call, id, timing);
         // After a rollback, the old version does not find the schedule under the new name, and stores a duplicate.
         List<Schedule> stored = findActive(call.task().name(), id);
@@ -98,7 +99,7 @@ public final class Schedules {
     }
 
     /** Returns the result that {@link #put} will have after the commit. Inserts a new schedule if the store can join the transaction. */
-    HaSchedule prepare(DurableTasks.CheckedCall call, String id, Timing timing) {
+    HaSchedule prepare(CheckedCall call, String id, Timing timing) {
         Schedule wanted = newSchedule(call, id, timing);
         List<Schedule> stored = findActive(call.task().name(), id);
         if (stored.isEmpty() && tasks.joinsTransaction()) {
@@ -107,13 +108,13 @@ public final class Schedules {
         return view(stored.isEmpty() ? wanted : replace(stored.get(0), wanted)).schedule();
     }
 
-    private Schedule newSchedule(DurableTasks.CheckedCall call, String id, Timing timing) {
+    private Schedule newSchedule(CheckedCall call, String id, Timing timing) {
         Instant now = tasks.now();
         TaskDefinition task = call.task();
         Schedule.Key key =
                 new Schedule.Key(task.mostCommonName(node.cluster().view().members()), id);
         RunTemplate template = RunTemplate.of(registry, task, call.arguments(), call.taskKey());
-        DurableTasks.requireFit(tasks, template.toTask("", key, now, now, ""));
+        PayloadLimit.requireFit(tasks, template.toTask("", key, now, now, ""));
         return Schedule.create(key, now, Timetable.create(List.of(timing), now, null), task.misfire(), template);
     }
 

@@ -32,7 +32,7 @@ import org.hatask.ScheduleMissedEvent;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.durable.DurableTasks;
+import org.hatask.internal.durable.CheckedCall;
 import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.JournalStore;
@@ -124,7 +124,7 @@ class SchedulesTest {
     }
 
     private static HaSchedule put(Schedules node, TaskDefinition task, String id, Timing timing, String arguments) {
-        return node.put(new DurableTasks.CheckedCall(task, arguments, null), id, timing);
+        return node.put(new CheckedCall(task, arguments, null), id, timing);
     }
 
     /** Returns the only schedule of the task, after the scheduler has handled a finished run. */
