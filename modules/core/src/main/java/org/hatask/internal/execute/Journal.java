@@ -50,7 +50,7 @@ public interface Journal {
         return null;
     }
 
-    /** Returns the result of {@link Children#flush} that is stored with the checkpoint, or 0. */
+    /** Returns the result of {@link Children#flush} that an earlier attempt has stored with its checkpoint, or 0. */
     default int checkpointChildren() {
         return 0;
     }

@@ -108,7 +108,7 @@ abstract class TamperingConformanceTest {
         // Another test moves a row to another id.
         assertThat(Column.ALL)
                 .extracting(Column::name)
-                .isSubsetOf(Stream.of(forged, Stream.of("id", "checkpoint"), UNPROTECTED.stream())
+                .isSubsetOf(Stream.of(forged, Stream.of("id"), UNPROTECTED.stream())
                         .flatMap(names -> names)
                         .toList());
     }
