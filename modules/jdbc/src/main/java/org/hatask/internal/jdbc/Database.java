@@ -8,37 +8,28 @@ import java.util.Locale;
 
 /** The supported database products, with the behavior that differs between them. */
 public enum Database {
-    H2("h2", "CAST(FLOOR(EXTRACT(EPOCH FROM CURRENT_TIMESTAMP) * 1000) AS BIGINT)"),
+    H2("h2", "DATE_TRUNC(MILLISECOND, CURRENT_TIMESTAMP)"),
     /**
      * Uses the statement's start time, because a clock that advances during a statement cannot be used for an index
      * lookup.
      */
-    POSTGRESQL("postgresql", "CAST(FLOOR(EXTRACT(EPOCH FROM STATEMENT_TIMESTAMP()) * 1000) AS BIGINT)"),
+    POSTGRESQL("postgresql", "DATE_TRUNC('milliseconds', STATEMENT_TIMESTAMP())"),
     /** MySQL and MariaDB. The clock is read in UTC, because local time is ambiguous when daylight saving time ends. */
-    MYSQL("mysql", "(TIMESTAMPDIFF(MICROSECOND, TIMESTAMP '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000)"),
+    MYSQL("mysql", "UTC_TIMESTAMP(3)"),
     /** Any other product. Uses H2's script and clock expression, which are closest to standard SQL. */
-    OTHER(H2.folder, H2.nowExpression);
+    OTHER(H2.folder, H2.currentTime);
 
     private final String folder;
-    private final String nowExpression;
+    private final String currentTime;
 
     Database(String folder, String now) {
         this.folder = folder;
-        this.nowExpression = now;
-    }
-
-    /** Returns the SQL expression for the database's current time, in milliseconds since the Unix epoch. */
-    public String nowExpression() {
-        return nowExpression;
+        this.currentTime = now;
     }
 
     /** Returns the SQL expression for the database's current time, as a timestamp in whole milliseconds. */
     public String currentTime() {
-        return switch (this) {
-            case POSTGRESQL -> "DATE_TRUNC('milliseconds', STATEMENT_TIMESTAMP())";
-            case MYSQL -> "UTC_TIMESTAMP(3)";
-            case H2, OTHER -> "DATE_TRUNC(MILLISECOND, CURRENT_TIMESTAMP)";
-        };
+        return currentTime;
     }
 
     /** Returns the SQL expression that adds milliseconds to a timestamp. */

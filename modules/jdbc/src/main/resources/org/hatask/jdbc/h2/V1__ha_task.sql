@@ -3,52 +3,56 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
-    task             VARCHAR NOT NULL,
-    signature        VARCHAR NOT NULL,
+    task             VARCHAR NOT NULL,               -- the name of the task
     state            VARCHAR NOT NULL,
+    quarantined_from VARCHAR,                        -- the state of a corrupt row before it became QUARANTINED
+    -- The call
+    signature        VARCHAR NOT NULL,               -- the parameter and return types of the method
+    arguments        CLOB NOT NULL,
     submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
-    submitted_by     VARCHAR NOT NULL,
+    submitted_by     VARCHAR NOT NULL,               -- the id of a node
     idempotency_key  VARCHAR,
-    due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL,
-    expires_at       TIMESTAMP(3) WITH TIME ZONE,
-    max_attempts     INTEGER NOT NULL,
-    attempts_before  INTEGER NOT NULL,
-    failures         INTEGER DEFAULT 0 NOT NULL,
-    node_deaths      INTEGER NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
+    encryption_key   VARCHAR,                        -- the id of the key, or null without encryption
+    -- When the task may start
+    due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL, -- the earliest start of the next attempt
+    expires_at       TIMESTAMP(3) WITH TIME ZONE,    -- the end of the time to live
+    priority         INTEGER DEFAULT 0 NOT NULL,     -- higher starts first
+    task_key         CLOB,                           -- the @TaskKey argument
+    key_hash         VARCHAR,                        -- stands for the key in indexes
+    ordered          BOOLEAN DEFAULT FALSE NOT NULL, -- whether the tasks of the key run in the order of their commits
+    place            BIGINT,                         -- the position in the order of the key
+    predecessor      VARCHAR,                        -- the id of a replaced task, which must stop running first
+    -- The claim
+    claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
+    worker_id        VARCHAR,                        -- the row of ha_worker, while RUNNING
+    last_node_id     VARCHAR,                        -- the node of the running or latest attempt
+    running_attempt  VARCHAR,                        -- JSON, moves to attempts when it ends
     cancel_requested BOOLEAN NOT NULL,
-    last_node_id     VARCHAR,
-    ended_at         TIMESTAMP(3) WITH TIME ZONE,
-    failed_at        TIMESTAMP(3) WITH TIME ZONE,
-    priority         INTEGER DEFAULT 0 NOT NULL,
-    key_hash         VARCHAR,
-    task_key         CLOB,
-    ordered          BOOLEAN DEFAULT FALSE NOT NULL,
-    predecessor      VARCHAR,
-    on_failure       VARCHAR,
-    failure_of       VARCHAR, -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        CLOB    NOT NULL,
-    attempts         CLOB    NOT NULL,
-    progress         CLOB,
+    -- Attempts and outcome
+    attempts         CLOB NOT NULL,                  -- JSON, the first and the latest attempts that have ended
+    max_attempts     INTEGER NOT NULL,
+    attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
+    failures         INTEGER DEFAULT 0 NOT NULL,     -- how many of the later attempts have failed
+    node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    progress         CLOB,                           -- the last progress text of an attempt that has ended
     result           CLOB,
-    failure          CLOB,
-    schedule_id      VARCHAR,
+    failure          CLOB,                           -- JSON, the latest error
+    failed_at        TIMESTAMP(3) WITH TIME ZONE,    -- when the task became FAILED or PARKED, until that is resolved
+    ended_at         TIMESTAMP(3) WITH TIME ZONE,    -- when the task became SUCCEEDED, FAILED or CANCELLED
+    -- Related tasks
+    on_failure       VARCHAR,                        -- describes the failure handler
+    failure_of       VARCHAR,                        -- in a failure handler, the id of the failed task
+    schedule_id      VARCHAR,                        -- in a run of a schedule, the id in ha_schedule
     scheduled_for    TIMESTAMP(3) WITH TIME ZONE,
     batch_id         VARCHAR,
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   VARCHAR,
-    worker           VARCHAR,
-    -- The claim writes this attempt. It moves to the column attempts when it ends.
-    running_attempt  VARCHAR,
-    quarantined_from VARCHAR,
+    batch_index      INTEGER,                        -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN,                        -- whether a STAGED task runs only if its parent succeeds
     -- These columns stand for the conditions of partial indexes, which this database lacks.
     waiting          BOOLEAN GENERATED ALWAYS AS (state IN ('PENDING', 'RETRY_WAIT')),
     keyed            BOOLEAN GENERATED ALWAYS AS (key_hash IS NOT NULL),
     unresolved       BOOLEAN GENERATED ALWAYS AS (failed_at IS NOT NULL AND state <> 'QUARANTINED'),
     dismissed        BOOLEAN GENERATED ALWAYS AS (state = 'FAILED' AND failed_at IS NULL),
-    CHECK (REGEXP_LIKE(state, '^(STAGED|PENDING|RETRY_WAIT|RUNNING|PARKED|FAILED|SUCCEEDED|CANCELLED|QUARANTINED)$'))
+    CHECK (REGEXP_LIKE(state, '^(STAGED|PENDING|RETRY_WAIT|RUNNING|PARKED|FAILED|QUARANTINED)$'))
 );
 CREATE INDEX IF NOT EXISTS ha_task_state ON ha_task (cluster, state, task, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, waiting, task, keyed, priority, due_at);
@@ -67,42 +71,41 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
     task             VARCHAR NOT NULL,
-    signature        VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,
+    quarantined_from VARCHAR,
+    signature        VARCHAR NOT NULL,
+    arguments        CLOB NOT NULL,
     submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     submitted_by     VARCHAR NOT NULL,
     idempotency_key  VARCHAR,
+    encryption_key   VARCHAR,
     due_at           TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     expires_at       TIMESTAMP(3) WITH TIME ZONE,
+    priority         INTEGER DEFAULT 0 NOT NULL,
+    task_key         CLOB,
+    key_hash         VARCHAR,
+    ordered          BOOLEAN DEFAULT FALSE NOT NULL,
+    predecessor      VARCHAR,
+    claim_no         BIGINT NOT NULL DEFAULT 0,
+    last_node_id     VARCHAR,
+    cancel_requested BOOLEAN NOT NULL,
+    attempts         CLOB NOT NULL,
     max_attempts     INTEGER NOT NULL,
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
-    cancel_requested BOOLEAN NOT NULL,
-    last_node_id     VARCHAR,
-    ended_at         TIMESTAMP(3) WITH TIME ZONE NOT NULL,
-    failed_at        TIMESTAMP(3) WITH TIME ZONE,
-    priority         INTEGER DEFAULT 0 NOT NULL,
-    key_hash         VARCHAR,
-    task_key         CLOB,
-    ordered          BOOLEAN DEFAULT FALSE NOT NULL,
-    predecessor      VARCHAR,
-    on_failure       VARCHAR,
-    failure_of       VARCHAR, -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        CLOB    NOT NULL,
-    attempts         CLOB    NOT NULL,
     progress         CLOB,
     result           CLOB,
     failure          CLOB,
+    failed_at        TIMESTAMP(3) WITH TIME ZONE,
+    ended_at         TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    on_failure       VARCHAR,
+    failure_of       VARCHAR,
     schedule_id      VARCHAR,
     scheduled_for    TIMESTAMP(3) WITH TIME ZONE,
     batch_id         VARCHAR,
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   VARCHAR,
-    quarantined_from VARCHAR,
+    batch_index      INTEGER,
+    provisional      BOOLEAN,
     CHECK (REGEXP_LIKE(state, '^(SUCCEEDED|CANCELLED|QUARANTINED)$'))
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, state, task, submitted_at DESC, id DESC);

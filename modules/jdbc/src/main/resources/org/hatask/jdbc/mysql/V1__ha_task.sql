@@ -4,52 +4,56 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
-    task             VARCHAR(255) NOT NULL,
-    signature        TEXT         NOT NULL,
+    task             VARCHAR(255) NOT NULL,          -- the name of the task
     state            VARCHAR(100) NOT NULL,
+    quarantined_from VARCHAR(100),                   -- the state of a corrupt row before it became QUARANTINED
+    -- The call
+    signature        TEXT NOT NULL,                  -- the parameter and return types of the method
+    arguments        LONGTEXT NOT NULL,
     submitted_at     DATETIME(3) NOT NULL,
-    submitted_by     VARCHAR(255) NOT NULL,
+    submitted_by     VARCHAR(255) NOT NULL,          -- the id of a node
     idempotency_key  VARCHAR(200),
-    due_at           DATETIME(3) NOT NULL,
-    expires_at       DATETIME(3),
-    max_attempts     INTEGER      NOT NULL,
-    attempts_before  INTEGER      NOT NULL,
-    failures         INTEGER      NOT NULL DEFAULT 0,
-    node_deaths      INTEGER      NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
-    cancel_requested BOOLEAN      NOT NULL,
-    last_node_id     VARCHAR(255),
-    ended_at         DATETIME(3),
-    failed_at        DATETIME(3),
-    priority         INTEGER      NOT NULL DEFAULT 0,
-    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
-    task_key         LONGTEXT,
-    ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
-    predecessor      VARCHAR(100),
-    on_failure       TEXT,
-    failure_of       VARCHAR(100), -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        LONGTEXT     NOT NULL,
-    attempts         LONGTEXT     NOT NULL,
-    progress         TEXT,
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin, -- the id of the key, or null without encryption
+    -- When the task may start
+    due_at           DATETIME(3) NOT NULL,           -- the earliest start of the next attempt
+    expires_at       DATETIME(3),                    -- the end of the time to live
+    priority         INTEGER NOT NULL DEFAULT 0,     -- higher starts first
+    task_key         LONGTEXT,                       -- the @TaskKey argument
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin, -- stands for the key in indexes
+    ordered          BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of the key run in the order of their commits
+    place            BIGINT,                         -- the position in the order of the key
+    predecessor      VARCHAR(100),                   -- the id of a replaced task, which must stop running first
+    -- The claim
+    claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
+    worker_id        VARCHAR(255),                   -- the row of ha_worker, while RUNNING
+    last_node_id     VARCHAR(255),                   -- the node of the running or latest attempt
+    running_attempt  TEXT,                           -- JSON, moves to attempts when it ends
+    cancel_requested BOOLEAN NOT NULL,
+    -- Attempts and outcome
+    attempts         LONGTEXT NOT NULL,              -- JSON, the first and the latest attempts that have ended
+    max_attempts     INTEGER NOT NULL,
+    attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
+    failures         INTEGER NOT NULL DEFAULT 0,     -- how many of the later attempts have failed
+    node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    progress         TEXT,                           -- the last progress text of an attempt that has ended
     result           LONGTEXT,
-    failure          LONGTEXT,
-    schedule_id      VARCHAR(150),
+    failure          LONGTEXT,                       -- JSON, the latest error
+    failed_at        DATETIME(3),                    -- when the task became FAILED or PARKED, until that is resolved
+    ended_at         DATETIME(3),                    -- when the task became SUCCEEDED, FAILED or CANCELLED
+    -- Related tasks
+    on_failure       TEXT,                           -- describes the failure handler
+    failure_of       VARCHAR(100),                   -- in a failure handler, the id of the failed task
+    schedule_id      VARCHAR(150),                   -- in a run of a schedule, the id in ha_schedule
     scheduled_for    DATETIME(3),
     batch_id         VARCHAR(100),
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    worker           VARCHAR(255),
-    -- The claim writes this attempt. It moves to the column attempts when it ends.
-    running_attempt  TEXT,
-    quarantined_from VARCHAR(100),
+    batch_index      INTEGER,                        -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN,                        -- whether a STAGED task runs only if its parent succeeds
     -- These columns stand for the conditions of partial indexes, which this database lacks.
     waiting          BOOLEAN GENERATED ALWAYS AS (state IN ('PENDING', 'RETRY_WAIT')) STORED,
     keyed            BOOLEAN GENERATED ALWAYS AS (key_hash IS NOT NULL) STORED,
     unresolved       BOOLEAN GENERATED ALWAYS AS (failed_at IS NOT NULL AND state <> 'QUARANTINED') STORED,
     dismissed        BOOLEAN GENERATED ALWAYS AS (state = 'FAILED' AND failed_at IS NULL) STORED,
-    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'SUCCEEDED', 'CANCELLED', 'QUARANTINED')),
+    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'QUARANTINED')),
     INDEX ha_task_state (cluster, state, task, submitted_at, id),
     INDEX ha_task_ready (cluster, waiting, task, keyed, priority, due_at),
     INDEX ha_task_expires (cluster, waiting, expires_at),
@@ -66,42 +70,41 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
     task             VARCHAR(255) NOT NULL,
-    signature        TEXT         NOT NULL,
     state            VARCHAR(100) NOT NULL,
+    quarantined_from VARCHAR(100),
+    signature        TEXT NOT NULL,
+    arguments        LONGTEXT NOT NULL,
     submitted_at     DATETIME(3) NOT NULL,
     submitted_by     VARCHAR(255) NOT NULL,
     idempotency_key  VARCHAR(200),
+    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
     due_at           DATETIME(3) NOT NULL,
     expires_at       DATETIME(3),
-    max_attempts     INTEGER      NOT NULL,
-    attempts_before  INTEGER      NOT NULL,
-    failures         INTEGER      NOT NULL DEFAULT 0,
-    node_deaths      INTEGER      NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
-    cancel_requested BOOLEAN      NOT NULL,
-    last_node_id     VARCHAR(255),
-    ended_at         DATETIME(3) NOT NULL,
-    failed_at        DATETIME(3),
-    priority         INTEGER      NOT NULL DEFAULT 0,
-    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
+    priority         INTEGER NOT NULL DEFAULT 0,
     task_key         LONGTEXT,
-    ordered          BOOLEAN      NOT NULL DEFAULT FALSE,
+    key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
+    ordered          BOOLEAN NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
-    on_failure       TEXT,
-    failure_of       VARCHAR(100), -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        LONGTEXT     NOT NULL,
-    attempts         LONGTEXT     NOT NULL,
+    claim_no         BIGINT NOT NULL DEFAULT 0,
+    last_node_id     VARCHAR(255),
+    cancel_requested BOOLEAN NOT NULL,
+    attempts         LONGTEXT NOT NULL,
+    max_attempts     INTEGER NOT NULL,
+    attempts_before  INTEGER NOT NULL,
+    failures         INTEGER NOT NULL DEFAULT 0,
+    node_deaths      INTEGER NOT NULL,
     progress         TEXT,
     result           LONGTEXT,
     failure          LONGTEXT,
+    failed_at        DATETIME(3),
+    ended_at         DATETIME(3) NOT NULL,
+    on_failure       TEXT,
+    failure_of       VARCHAR(100),
     schedule_id      VARCHAR(150),
     scheduled_for    DATETIME(3),
     batch_id         VARCHAR(100),
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin,
-    quarantined_from VARCHAR(100),
+    batch_index      INTEGER,
+    provisional      BOOLEAN,
     CHECK (state IN ('SUCCEEDED', 'CANCELLED', 'QUARANTINED')),
     INDEX ha_task_history_state (cluster, state, task, submitted_at, id),
     INDEX ha_task_history_ended (cluster, batch_id, ended_at),

@@ -4,47 +4,51 @@
 CREATE TABLE IF NOT EXISTS ha_task (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
-    task             TEXT COLLATE "C" NOT NULL,
-    signature        TEXT             NOT NULL,
+    task             TEXT COLLATE "C" NOT NULL,      -- the name of the task
     state            TEXT COLLATE "C" NOT NULL,
+    quarantined_from TEXT,                           -- the state of a corrupt row before it became QUARANTINED
+    -- The call
+    signature        TEXT NOT NULL,                  -- the parameter and return types of the method
+    arguments        TEXT NOT NULL,
     submitted_at     TIMESTAMPTZ(3) NOT NULL,
-    submitted_by     TEXT             NOT NULL,
+    submitted_by     TEXT NOT NULL,                  -- the id of a node
     idempotency_key  TEXT,
-    due_at           TIMESTAMPTZ(3) NOT NULL,
-    expires_at       TIMESTAMPTZ(3),
-    max_attempts     INTEGER          NOT NULL,
-    attempts_before  INTEGER          NOT NULL,
-    failures         INTEGER          NOT NULL DEFAULT 0,
-    node_deaths      INTEGER          NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
-    cancel_requested BOOLEAN          NOT NULL,
-    last_node_id     TEXT,
-    ended_at         TIMESTAMPTZ(3),
-    failed_at        TIMESTAMPTZ(3),
-    priority         INTEGER          NOT NULL DEFAULT 0,
-    key_hash         TEXT COLLATE "C",
-    task_key         TEXT,
-    ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
-    predecessor      TEXT COLLATE "C",
-    on_failure       TEXT,
-    failure_of       TEXT COLLATE "C", -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        TEXT             NOT NULL,
-    attempts         TEXT             NOT NULL,
-    progress         TEXT,
+    encryption_key   TEXT,                           -- the id of the key, or null without encryption
+    -- When the task may start
+    due_at           TIMESTAMPTZ(3) NOT NULL,        -- the earliest start of the next attempt
+    expires_at       TIMESTAMPTZ(3),                 -- the end of the time to live
+    priority         INTEGER NOT NULL DEFAULT 0,     -- higher starts first
+    task_key         TEXT,                           -- the @TaskKey argument
+    key_hash         TEXT COLLATE "C",               -- stands for the key in indexes
+    ordered          BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of the key run in the order of their commits
+    place            BIGINT,                         -- the position in the order of the key
+    predecessor      TEXT COLLATE "C",               -- the id of a replaced task, which must stop running first
+    -- The claim
+    claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
+    worker_id        TEXT COLLATE "C",               -- the row of ha_worker, while RUNNING
+    last_node_id     TEXT,                           -- the node of the running or latest attempt
+    running_attempt  TEXT,                           -- JSON, moves to attempts when it ends
+    cancel_requested BOOLEAN NOT NULL,
+    -- Attempts and outcome
+    attempts         TEXT NOT NULL,                  -- JSON, the first and the latest attempts that have ended
+    max_attempts     INTEGER NOT NULL,
+    attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
+    failures         INTEGER NOT NULL DEFAULT 0,     -- how many of the later attempts have failed
+    node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    progress         TEXT,                           -- the last progress text of an attempt that has ended
     result           TEXT,
-    failure          TEXT,
-    schedule_id      TEXT COLLATE "C",
+    failure          TEXT,                           -- JSON, the latest error
+    failed_at        TIMESTAMPTZ(3),                 -- when the task became FAILED or PARKED, until that is resolved
+    ended_at         TIMESTAMPTZ(3),                 -- when the task became SUCCEEDED, FAILED or CANCELLED
+    -- Related tasks
+    on_failure       TEXT,                           -- describes the failure handler
+    failure_of       TEXT COLLATE "C",               -- in a failure handler, the id of the failed task
+    schedule_id      TEXT COLLATE "C",               -- in a run of a schedule, the id in ha_schedule
     scheduled_for    TIMESTAMPTZ(3),
     batch_id         TEXT COLLATE "C",
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   TEXT,
-    worker           TEXT COLLATE "C",
-    -- The claim writes this attempt. It moves to the column attempts when it ends.
-    running_attempt  TEXT,
-    quarantined_from TEXT,
-    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'SUCCEEDED', 'CANCELLED', 'QUARANTINED'))
+    batch_index      INTEGER,                        -- orders the children of a batch, and is null for its then task
+    provisional      BOOLEAN,                        -- whether a STAGED task runs only if its parent succeeds
+    CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'QUARANTINED'))
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_vacuum_threshold = 1000,
         autovacuum_analyze_scale_factor = 0.05, autovacuum_vacuum_cost_delay = 0);
 -- A condition that is always true reserves an index for the statements that repeat the condition.
@@ -72,42 +76,41 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     task             TEXT COLLATE "C" NOT NULL,
-    signature        TEXT             NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,
+    quarantined_from TEXT,
+    signature        TEXT NOT NULL,
+    arguments        TEXT NOT NULL,
     submitted_at     TIMESTAMPTZ(3) NOT NULL,
-    submitted_by     TEXT             NOT NULL,
+    submitted_by     TEXT NOT NULL,
     idempotency_key  TEXT,
+    encryption_key   TEXT,
     due_at           TIMESTAMPTZ(3) NOT NULL,
     expires_at       TIMESTAMPTZ(3),
-    max_attempts     INTEGER          NOT NULL,
-    attempts_before  INTEGER          NOT NULL,
-    failures         INTEGER          NOT NULL DEFAULT 0,
-    node_deaths      INTEGER          NOT NULL,
-    claim_no         BIGINT           NOT NULL DEFAULT 0,
-    cancel_requested BOOLEAN          NOT NULL,
-    last_node_id     TEXT,
-    ended_at         TIMESTAMPTZ(3) NOT NULL,
-    failed_at        TIMESTAMPTZ(3),
-    priority         INTEGER          NOT NULL DEFAULT 0,
-    key_hash         TEXT COLLATE "C",
+    priority         INTEGER NOT NULL DEFAULT 0,
     task_key         TEXT,
-    ordered          BOOLEAN          NOT NULL DEFAULT FALSE,
+    key_hash         TEXT COLLATE "C",
+    ordered          BOOLEAN NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
-    on_failure       TEXT,
-    failure_of       TEXT COLLATE "C", -- in a failure handler, the id of the failed task
-    place            BIGINT,
-    arguments        TEXT             NOT NULL,
-    attempts         TEXT             NOT NULL,
+    claim_no         BIGINT NOT NULL DEFAULT 0,
+    last_node_id     TEXT,
+    cancel_requested BOOLEAN NOT NULL,
+    attempts         TEXT NOT NULL,
+    max_attempts     INTEGER NOT NULL,
+    attempts_before  INTEGER NOT NULL,
+    failures         INTEGER NOT NULL DEFAULT 0,
+    node_deaths      INTEGER NOT NULL,
     progress         TEXT,
     result           TEXT,
     failure          TEXT,
+    failed_at        TIMESTAMPTZ(3),
+    ended_at         TIMESTAMPTZ(3) NOT NULL,
+    on_failure       TEXT,
+    failure_of       TEXT COLLATE "C",
     schedule_id      TEXT COLLATE "C",
     scheduled_for    TIMESTAMPTZ(3),
     batch_id         TEXT COLLATE "C",
-    batch_index      INTEGER, -- orders the children of a batch, and is null for its then task
-    provisional      BOOLEAN, -- whether a STAGED task runs only if its parent succeeds
-    encryption_key   TEXT,
-    quarantined_from TEXT,
+    batch_index      INTEGER,
+    provisional      BOOLEAN,
     CHECK (state IN ('SUCCEEDED', 'CANCELLED', 'QUARANTINED'))
 );
 CREATE INDEX IF NOT EXISTS ha_task_history_state ON ha_task_history (cluster, state, task, submitted_at, id)

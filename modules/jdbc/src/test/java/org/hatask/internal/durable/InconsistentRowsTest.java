@@ -21,8 +21,8 @@ class InconsistentRowsTest {
     @ValueSource(
             strings = {
                 "state = 'PENDING'",
-                "state = 'SUCCEEDED', worker = NULL, running_attempt = NULL",
-                "worker = NULL",
+                "state = 'FAILED', worker_id = NULL, running_attempt = NULL",
+                "worker_id = NULL",
                 "ended_at = due_at",
                 "due_at = TIMESTAMP '1900-01-01 00:00:00'",
                 "running_attempt = '[]'",

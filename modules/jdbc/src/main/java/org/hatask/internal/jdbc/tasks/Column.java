@@ -93,15 +93,15 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
             text("progress", TaskRecord::progress),
             text("result", TaskRecord::result),
             text("failure", task -> TaskJson.writeFailure(task.failure())),
-            text("worker", task -> task.lease() == null ? null : task.lease().worker()),
+            text("worker_id", task -> task.lease() == null ? null : task.lease().worker()),
             text("running_attempt", Column::runningAttempt));
 
     static final List<Column> ALL = Stream.concat(INSERT_ONLY_COLUMNS.stream(), UPDATED_COLUMNS.stream())
             .toList();
 
-    /** The columns of the history table, which holds finished tasks and so needs no columns for the claiming worker. */
+    /** The columns of the history table, which holds finished tasks and so needs neither a position nor a worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
-            .filter(column -> !List.of("worker", "running_attempt").contains(column.name))
+            .filter(column -> !List.of(POSITION, "worker_id", "running_attempt").contains(column.name))
             .toList();
 
     /** The columns that hold the application's data. */

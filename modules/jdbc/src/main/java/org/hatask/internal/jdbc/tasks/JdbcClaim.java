@@ -92,7 +92,7 @@ final class JdbcClaim {
                   AND {workerIsActive}),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
-            SET state = 'RUNNING', worker = :worker, last_node_id = :node,
+            SET state = 'RUNNING', worker_id = :worker, last_node_id = :node,
                 claim_no = LEAST(claim_no, {maxClaimNo}) + 1,
                 -- The rule of ClaimRequest.claim.
                 running_attempt = (CASE WHEN :inAdvance AND (state = 'RETRY_WAIT' OR last_node_id IS NULL)
@@ -114,7 +114,7 @@ final class JdbcClaim {
                         SELECT * FROM ({range} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
                 ) c, LATERAL (SELECT id FROM {tasks} t WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
                 LIMIT (SELECT n FROM asked)))
-            RETURNING {columns}, worker, running_attempt
+            RETURNING {columns}, worker_id, running_attempt
             """.replace("{range}", RANGE_IN_POSTGRESQL)
             .replace("{claimable}", claimable("c.signature", "c.left_millis"))
             .replace("{overdueRank}", Integer.toString(OVERDUE_RANK))
@@ -152,7 +152,7 @@ final class JdbcClaim {
      * Locks the candidates that are still due and were not claimed since they were read, provided that the worker is still registered.
      */
     private static final String LOCK_UNCHANGED = """
-            SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
+            SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', claim_no, '/', signature) IN (:candidates)
               AND {filter {waiting} AND due_at <= {now} AND NOT {outdated}}
               AND {workerIsActive}

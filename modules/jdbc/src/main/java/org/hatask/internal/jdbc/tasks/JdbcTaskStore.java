@@ -75,8 +75,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private static final long BATCH_BYTES = 4 << 20;
 
     private static final String HELD_BY = """
-            SELECT {summaryColumns}, worker, running_attempt FROM {tasks} {index state}
-            WHERE cluster = {cluster} AND {running} AND {filter worker = :worker}
+            SELECT {summaryColumns}, worker_id, running_attempt FROM {tasks} {index state}
+            WHERE cluster = {cluster} AND {running} AND {filter worker_id = :worker}
             ORDER BY {h2 cluster, state,} task {limit 2147483647}
             """;
 
@@ -88,7 +88,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             {first :atMost SELECT id, %s FROM {tasks} {index state}
              WHERE cluster = {cluster} AND {running}
                AND {filter {decryptable}
-                           AND worker NOT IN (SELECT w.id FROM {workers} w WHERE w.cluster = {cluster} AND w.recover_after IS NULL)}
+                           AND worker_id NOT IN (SELECT w.id FROM {workers} w WHERE w.cluster = {cluster} AND w.recover_after IS NULL)}
              ORDER BY {h2 cluster, state,} task}
             """.formatted(PAYLOAD_BYTES);
 

@@ -64,7 +64,7 @@ final class LaneTasks {
             """.formatted(COLUMNS.replace("#", ""));
 
     private static final String READ =
-            "SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
+            "SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey} WHERE id IN (:ids)";
 
     /**
      * A task that a claim considers.

@@ -37,7 +37,7 @@ record TaskReplacement(
     private static final String CHANGE_OWNER = "UPDATE {keys} SET id = :id " + KEY_ROW;
 
     private static final String SELECT_OWNER =
-            "SELECT {columns}, worker, running_attempt FROM {tasks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
+            "SELECT {columns}, worker_id, running_attempt FROM {tasks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
     private static final String LOCK_OWNER = SELECT_OWNER + " FOR UPDATE";
     private static final String SHARE_OWNER_IN_MYSQL = SELECT_OWNER + " LOCK IN SHARE MODE";
 

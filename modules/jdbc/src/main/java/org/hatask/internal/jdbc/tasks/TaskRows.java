@@ -44,7 +44,7 @@ final class TaskRows {
 
     private static final String FIND = """
             -- No index matches CONCAT, so the database looks up the ids instead of scanning all rows of the cluster.
-            SELECT {columns}, worker, running_attempt FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            SELECT {columns}, worker_id, running_attempt FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             UNION ALL
             SELECT {columns}, NULL, NULL FROM {history} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             """;
@@ -74,13 +74,13 @@ final class TaskRows {
         this.encryptedColumns = encrypted;
     }
 
-    /** Adds the rows of a statement that returns {@code {columns}, worker, running_attempt}. */
+    /** Adds the rows of a statement that returns {@code {columns}, worker_id, running_attempt}. */
     TaskRows select(String sql, Map<String, ?> parameters) throws SQLException {
         session.query(sql, parameters, row -> add(row, true));
         return this;
     }
 
-    /** Adds the rows of a query that selects {@code {summaryColumns}, worker, running_attempt}. */
+    /** Adds the rows of a query that selects {@code {summaryColumns}, worker_id, running_attempt}. */
     TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
         int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
@@ -167,7 +167,7 @@ final class TaskRows {
         String boundTo = Column.boundTo(row);
         List<TaskAttempt> attempts = attempts(Objects.requireNonNull(open(row, boundTo, "attempts", withPayloads)));
         TaskAttempt running = runningAttempt(row);
-        String worker = row.getString("worker");
+        String worker = row.getString("worker_id");
         String failure = open(row, boundTo, "failure", withPayloads);
         return new TaskRecord(
                 row.getString("id"),
@@ -241,11 +241,5 @@ final class TaskRows {
         return id == null
                 ? null
                 : new BatchMember(id, row.getObject("batch_index", Integer.class), row.getBoolean("provisional"));
-    }
-
-    private static @Nullable Lease lease(ResultSet row) throws SQLException {
-        String worker = row.getString("worker");
-        String node = row.getString("node_id");
-        return worker == null || node == null ? null : new Lease(worker, node);
     }
 }

@@ -42,9 +42,6 @@ final class TaskTables {
             throws SQLException {
         Database database = requireSupported(connection, settings);
         String table = settings.table();
-        String now = clockOffset.isZero()
-                ? database.nowExpression()
-                : "(" + database.nowExpression() + " + " + clockOffset.toMillis() + ")";
         EncryptedColumns encrypted = new EncryptedColumns(settings);
         return new SqlDialect(
                 database,
@@ -72,7 +69,6 @@ final class TaskTables {
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),
-                        Map.entry("nowMillis", now),
                         Map.entry(
                                 "now",
                                 clockOffset.isZero()

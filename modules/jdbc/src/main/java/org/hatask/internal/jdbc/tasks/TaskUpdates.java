@@ -28,14 +28,14 @@ import org.hatask.internal.jdbc.SqlSession;
 record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 
     private static final List<Column> CLAIM_COLUMNS = Stream.of(
-                    "state", "claim_no", "worker", "last_node_id", "running_attempt")
+                    "state", "claim_no", "worker_id", "last_node_id", "running_attempt")
             .map(Column::named)
             .toList();
 
     private static final String CLAIM = update(CLAIM_COLUMNS);
 
     private static final String LOCK = """
-            SELECT {columns}, worker, running_attempt FROM {tasks} {primaryKey}
+            SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} ORDER BY id {lock}
             """;
 

@@ -105,7 +105,7 @@ abstract class BoundedWorkConformanceTest {
                 10,
                 "RUNNING",
                 Map.of(
-                        "worker",
+                        "worker_id",
                         "'w.2'",
                         "running_attempt",
                         "'"

@@ -571,7 +571,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 Statement statement = claim.createStatement()) {
             claim.setAutoCommit(false);
             statement.execute(
-                    "UPDATE ha_task SET state = 'RUNNING', worker = 'w.1', running_attempt = '[[1,\"n1\",0,0,null,null,null,\"RERUN\",false]]', claim_no = 1");
+                    "UPDATE ha_task SET state = 'RUNNING', worker_id = 'w.1', running_attempt = '[[1,\"n1\",0,0,null,null,null,\"RERUN\",false]]', claim_no = 1");
             Future<?> replacing = thread.submit(() -> transaction.executeWithoutResult(status -> {
                 assertThat(replaceWaiting("k", "2").flow().predecessor()).isEqualTo(first.id());
                 inOtherThread(() -> change(Transitions.cancel(find(first.id()), newest.now())));
@@ -805,7 +805,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.outdated(200)).hasSizeBetween(1, 5);
 
         jdbc.update(
-                "UPDATE ha_task SET state = 'RUNNING', worker = 'gone.1', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'");
+                "UPDATE ha_task SET state = 'RUNNING', worker_id = 'gone.1', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'");
         assertThat(newest.abandoned(200)).hasSizeBetween(1, 5);
     }
 
@@ -966,10 +966,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         corrupt("ha_task", "attempts = '[{'", tasks.get(0));
         corrupt("ha_task", "failure = '{\"kind\":\"NONSENSE\"}'", tasks.get(1));
         corrupt("ha_task", "priority = 5000", tasks.get(2));
-        corrupt("ha_task", "state = 'RUNNING', worker = 'w.1'", tasks.get(3));
+        corrupt("ha_task", "state = 'RUNNING', worker_id = 'w.1'", tasks.get(3));
         corrupt(
                 "ha_task",
-                "state = 'RUNNING', worker = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]', attempts = 'null'",
+                "state = 'RUNNING', worker_id = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]', attempts = 'null'",
                 tasks.get(4));
         corrupt("ha_task_history", "attempts = ''", ended);
 
@@ -1029,11 +1029,12 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .containsExactly(id(tasks, 5), id(tasks, 3), id(tasks, 1), id(tasks, 0));
     }
 
-    @Test
-    void theTableRefusesAnUnknownState() {
+    @ParameterizedTest
+    @ValueSource(strings = {"FROZEN", "SUCCEEDED"})
+    void theTaskTableRefusesAStateThatNoQueryWouldFind(String state) {
         TaskRecord task = submit(task("mail").build(newest));
         assertThatExceptionOfType(DataAccessException.class)
-                .isThrownBy(() -> corrupt("ha_task", "state = 'FROZEN'", task))
+                .isThrownBy(() -> corrupt("ha_task", "state = '" + state + "'", task))
                 .withMessageMatching("(?is).*constraint.*");
     }
 
@@ -1080,7 +1081,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         for (String change : changes) {
             for (String state : List.of(
                     "state = 'PENDING'",
-                    "state = 'RUNNING', worker = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'",
+                    "state = 'RUNNING', worker_id = 'gone', running_attempt = '[[1,\"n9\",0,0,null,null,null,\"RERUN\",false]]'",
                     change.startsWith("ended_at") ? "state = 'FAILED'" : "state = 'FAILED', ended_at = '2000-01-01'")) {
                 corrupt("ha_task", state + ", " + change, submit(task("mail").build(newest)));
             }

@@ -30,7 +30,6 @@ abstract class TamperingConformanceTest {
 
     /** The columns that a writer can change, as the security documentation states. None of them selects code or reports success. */
     private static final List<String> UNPROTECTED = List.of(
-            "version",
             "due_at",
             "priority",
             "key_hash",
@@ -41,7 +40,7 @@ abstract class TamperingConformanceTest {
             "node_deaths",
             "claim_no",
             "cancel_requested",
-            "worker",
+            "worker_id",
             "last_node_id",
             "ended_at",
             "failed_at",
