@@ -915,8 +915,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 List<TaskRecord> done = running.stream()
                         .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
                         .toList();
-                assertThat(TestWrites.writeAll(store, done)).doesNotContain(false);
                 completed.addAndGet(done.size());
+                // The claim of another node may briefly lock a row. A worker then repeats its write too.
+                Set<String> written = store.succeed(done);
+                done.stream()
+                        .filter(task -> !written.contains(task.id()))
+                        .forEach(task -> eventually(
+                                () -> assertThat(store.succeed(List.of(task))).containsExactly(task.id())));
                 store.renew(me.worker(), LEASE);
                 store.expire(store.now().plusSeconds(60));
                 store.runMaintenance();
