@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * of the store rejects the second write.
  *
  * <p>Each node registers in the task store as a <em>worker</em> with a lease; see {@link WorkerLease}. The supervisor removes the
- * registration of a lost node. It then releases the tasks of that worker that have not started, and records the running attempts as
- * lost.
+ * registration of a lost node. It then records the attempts of that worker as lost. Scheduled, ordered and limited tasks first wait
+ * while the store shows that their node {@linkplain EndedWorker#mayStillRun may still run} them.
  *
  * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a
  * store outage, no lease is expired until every node has had time to renew its lease.
