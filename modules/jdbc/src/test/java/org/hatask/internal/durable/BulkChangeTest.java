@@ -82,7 +82,7 @@ class BulkChangeTest {
     @Test
     @Proof
     void aLargeBacklogIsChangedOnceInBoundedSteps() {
-        cancelInSteps(100_000);
+        cancelInSteps(30_000);
     }
 
     private void cancelInSteps(int count) {

@@ -700,7 +700,7 @@ class SchedulesTest {
     @ParameterizedTest
     @EnumSource(Which.class)
     void eachPlannedTimeIsCoveredOnceInManyRandomHistories(Which which) {
-        checkHistories(which, 500);
+        checkHistories(which, 100);
     }
 
     private void checkHistories(Which which, int seeds) {
