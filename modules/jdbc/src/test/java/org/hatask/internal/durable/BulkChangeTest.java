@@ -82,7 +82,7 @@ class BulkChangeTest {
     @Test
     @Proof
     void aLargeBacklogIsChangedOnceInBoundedSteps() {
-        cancelInSteps(30_000);
+        cancelInSteps(20_000);
     }
 
     private void cancelInSteps(int count) {

@@ -2,11 +2,11 @@ package org.hatask.internal.durable.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.NodeLoss;
 import org.hatask.internal.durable.TestWrites;
@@ -18,7 +18,6 @@ import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.internal.jdbc.tasks.ScheduleTableConformanceTest;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** A task store in H2 whose time the test sets, and whose writes of schedules the test can count or fail. */
 final class ScheduleDatabase implements AutoCloseable {
@@ -28,10 +27,12 @@ final class ScheduleDatabase implements AutoCloseable {
     final TaskStore store;
     final JdbcTemplate jdbc;
 
+    /** A pool, because H2 caches parsed statements for each connection. */
+    private final HikariDataSource source = new HikariDataSource();
+
     ScheduleDatabase(Instant start) {
         now = start;
-        DataSource source = new DriverManagerDataSource(
-                "jdbc:h2:mem:schedule-rules;DB_CLOSE_DELAY=-1;QUERY_CACHE_SIZE=100", "sa", "");
+        source.setJdbcUrl("jdbc:h2:mem:schedule-rules;DB_CLOSE_DELAY=-1;QUERY_CACHE_SIZE=100");
         jdbc = new JdbcTemplate(source);
         JdbcTaskStore real = ScheduleTableConformanceTest.open(source, Encryption.NONE);
         ScheduleStore schedules = intercept(ScheduleStore.class, real.schedules(), call -> {
@@ -77,5 +78,6 @@ final class ScheduleDatabase implements AutoCloseable {
     @Override
     public void close() {
         store.close();
+        source.close();
     }
 }
