@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import org.hatask.internal.durable.model.BatchMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.Delivery.DURABLE;
@@ -148,7 +149,16 @@ class FailureHandlersTest {
     }
 
     @Test
-    void theHandlerOfEitherVersionPrecedesTheDefaultHandler() {
+    void theHandlerOfAMemberGetsTheIdOfItsBatch() {
+TaskRecord member = submit(withHandler, "[\"ann\"]").edit(draft -> { draft.id = "member"; draft.batch = new BatchMember("batch", 0, false); });
+
+fail(withHandler, store.submit(List.of(member)).get(0));
+
+assertThat(refunds()).extracting(FailedTask::batchId).containsExactly("batch");
+}
+
+@Test
+void theHandlerOfEitherVersionPrecedesTheDefaultHandler() {
         fail(withHandler, submit(withDefault, "[\"ann\"]"));
         fail(withDefault, submit(withHandler, "[\"bob\"]"));
 

@@ -1,5 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
+import org.hatask.TaskStoreException;
+import org.hatask.BatchState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -421,7 +423,23 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     }
 
     @Test
-    void aForgedSuccessOfAChildCountsAsAFailure() {
+    void aRealSuccessOfAChildCountsOnlyOnceAndOnlyInItsBatch() {
+storeBatch(store, "b");
+storeBatch(store, "b0");
+store.change("b0", task -> task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+store.change("b0", task -> Transitions.markSucceeded(task, store.now(), "1"));
+BatchStore batches = store.batches();
+Member child = batches.children("b", 0, 1).get(0);
+
+batches.authenticate("b", List.of(child));
+
+assertThat(child.inner()).isEqualTo(BatchState.STAGING);
+assertThatThrownBy(() -> batches.authenticate("b", List.of(child, child))).isInstanceOf(TaskStoreException.class);
+assertThatThrownBy(() -> batches.authenticate("other", List.of(child))).isInstanceOf(TaskStoreException.class);
+}
+
+@Test
+void aForgedSuccessOfAChildCountsAsAFailure() {
         storeBatch(store, "b");
         BatchStore batches = store.batches();
         store.change("b0", task -> Transitions.cancel(task, store.now()));
