@@ -1,6 +1,5 @@
 package org.hatask.internal.durable;
 
-import org.hatask.internal.durable.model.BatchMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.Delivery.DURABLE;
@@ -20,6 +19,7 @@ import org.hatask.NodeLoss;
 import org.hatask.Retry;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -150,15 +150,18 @@ class FailureHandlersTest {
 
     @Test
     void theHandlerOfAMemberGetsTheIdOfItsBatch() {
-TaskRecord member = submit(withHandler, "[\"ann\"]").edit(draft -> { draft.id = "member"; draft.batch = new BatchMember("batch", 0, false); });
+        TaskRecord member = submit(withHandler, "[\"ann\"]").edit(draft -> {
+            draft.id = "member";
+            draft.batch = new BatchMember("batch", 0, false);
+        });
 
-fail(withHandler, store.submit(List.of(member)).get(0));
+        fail(withHandler, store.submit(List.of(member)).get(0));
 
-assertThat(refunds()).extracting(FailedTask::batchId).containsExactly("batch");
-}
+        assertThat(refunds()).extracting(FailedTask::batchId).containsExactly("batch");
+    }
 
-@Test
-void theHandlerOfEitherVersionPrecedesTheDefaultHandler() {
+    @Test
+    void theHandlerOfEitherVersionPrecedesTheDefaultHandler() {
         fail(withHandler, submit(withDefault, "[\"ann\"]"));
         fail(withDefault, submit(withHandler, "[\"bob\"]"));
 

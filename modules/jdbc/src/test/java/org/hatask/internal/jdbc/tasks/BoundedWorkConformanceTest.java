@@ -304,7 +304,7 @@ abstract class BoundedWorkConformanceTest {
         String later =
                 database == Database.MYSQL ? "created_at + INTERVAL n SECOND" : "created_at + n * INTERVAL '1' SECOND";
         jdbc.execute(
-                "INSERT INTO ha_batch (cluster, id, version, %s) SELECT cluster, CONCAT(id, n), 1, %s FROM ha_batch, %s WHERE id = '%s'"
+                "INSERT INTO ha_batch (cluster, id, version, %s) SELECT cluster, CONCAT(id, n), 1, %s FROM ha_batch, (SELECT n FROM %s) copies WHERE id = '%s'"
                         .formatted(
                                 columns,
                                 columns.replace("outer_id", outer).replace("created_at", later),

@@ -1,7 +1,5 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.TaskStoreException;
-import org.hatask.BatchState;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,6 +20,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
+import org.hatask.BatchState;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
@@ -424,22 +423,23 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     @Test
     void aRealSuccessOfAChildCountsOnlyOnceAndOnlyInItsBatch() {
-storeBatch(store, "b");
-storeBatch(store, "b0");
-store.change("b0", task -> task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
-store.change("b0", task -> Transitions.markSucceeded(task, store.now(), "1"));
-BatchStore batches = store.batches();
-Member child = batches.children("b", 0, 1).get(0);
+        storeBatch(store, "b");
+        storeBatch(store, "b0");
+        store.change("b0", task -> task.claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+        store.change("b0", task -> Transitions.markSucceeded(task, store.now(), "1"));
+        BatchStore batches = store.batches();
+        Member child = batches.children("b", 0, 1).get(0);
 
-batches.authenticate("b", List.of(child));
+        batches.authenticate("b", List.of(child));
 
-assertThat(child.inner()).isEqualTo(BatchState.STAGING);
-assertThatThrownBy(() -> batches.authenticate("b", List.of(child, child))).isInstanceOf(TaskStoreException.class);
-assertThatThrownBy(() -> batches.authenticate("other", List.of(child))).isInstanceOf(TaskStoreException.class);
-}
+        assertThat(child.inner()).isEqualTo(BatchState.STAGING);
+        assertThatThrownBy(() -> batches.authenticate("b", List.of(child, child)))
+                .isInstanceOf(TaskStoreException.class);
+        assertThatThrownBy(() -> batches.authenticate("other", List.of(child))).isInstanceOf(TaskStoreException.class);
+    }
 
-@Test
-void aForgedSuccessOfAChildCountsAsAFailure() {
+    @Test
+    void aForgedSuccessOfAChildCountsAsAFailure() {
         storeBatch(store, "b");
         BatchStore batches = store.batches();
         store.change("b0", task -> Transitions.cancel(task, store.now()));
