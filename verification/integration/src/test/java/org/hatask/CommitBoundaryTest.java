@@ -311,7 +311,8 @@ abstract class CommitBoundaryTest {
         submit(
                 task,
                 () -> in(task.equals("jpa") ? "jpa" : "jdbc", TransactionDefinition.PROPAGATION_REQUIRED, () -> {
-                    if (isFirst()) {
+                    // A later attempt may start during the next test.
+                    if (ended.getCount() > 0) {
                         page(0);
                         outside.update(
                                 "UPDATE ha_task SET claim_no = claim_no + 1 WHERE id = ?",
