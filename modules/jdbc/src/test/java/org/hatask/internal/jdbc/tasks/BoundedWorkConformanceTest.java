@@ -261,7 +261,8 @@ abstract class BoundedWorkConformanceTest {
             analyze();
         }
 
-        measure("page of children", 1500, store -> assertThat(store.batches().children("due1", 1000, 200))
+        // A page reads its size from both tables, and MariaDB counts each row again in every derived table.
+        measure("page of children", 1700, store -> assertThat(store.batches().children("due1", 1000, 200))
                 .hasSize(200));
         measure("no due batch", 50, store -> assertThat(store.batches().due(Instant.EPOCH, 20))
                 .isEmpty());
