@@ -7,7 +7,6 @@ import org.hatask.BatchStatus;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.StackTraceText;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +47,6 @@ public record DurableTaskDetail(
                 task.batch() == null ? null : task.batch().batchId(),
                 manager.batches().find(task.id()).map(BatchStatus::id).orElse(null),
                 task.schedule() == null ? null : task.schedule().scheduleId(),
-                TaskRuns.scheduledTime(task).orElse(null));
+                task.scheduledTime().orElse(null));
     }
 }

@@ -79,7 +79,7 @@ final class ActivityRecorder {
     void countChange(TaskChange change) {
         TaskRecord before = change.before();
         TaskRecord after = change.after();
-        TaskAttempt last = TaskRuns.lastAttempt(after);
+        TaskAttempt last = after.lastAttempt();
         if (FailureHandlers.isNewFailure(before, after)) {
             count(after.task(), new Figures(0, 1, 0, 0));
         } else if (after.failures() > before.failures()) {

@@ -49,7 +49,6 @@ public final class AttemptJournal implements Journal {
     private final OutcomeRules rules;
     private final ArgumentCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
-    private final Optional<Instant> scheduledTime;
     private volatile @Nullable Children staging;
     private volatile @Nullable String traceId;
 
@@ -73,7 +72,6 @@ public final class AttemptJournal implements Journal {
         this.writer = writer;
         this.store = store;
         this.codec = codec;
-        this.scheduledTime = TaskRuns.scheduledTime(claimed.record());
     }
 
     public TaskRecord record() {
@@ -94,12 +92,12 @@ public final class AttemptJournal implements Journal {
     /** Adds the trace id, if there is one, to the running attempt of the record. */
     TaskRecord withTraceId(TaskRecord record) {
         String id = traceId;
-        return id == null ? record : Transitions.withTraceId(record, id);
+        return id == null ? record : record.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(id)));
     }
 
     @Override
     public Optional<Instant> scheduledTime() {
-        return scheduledTime;
+        return claimed.record().scheduledTime();
     }
 
     @Override
@@ -181,7 +179,7 @@ public final class AttemptJournal implements Journal {
         TaskRecord task = claimed.record();
         boolean runsAgain = lostLastCommit
                 && outcome instanceof Outcome.Failed
-                && TaskRuns.rerunsOnNodeLoss(task)
+                && task.rerunsOnNodeLoss()
                 && task.attempts().stream()
                                 .filter(TaskAttempt::wasInterruptedOrLost)
                                 .count()

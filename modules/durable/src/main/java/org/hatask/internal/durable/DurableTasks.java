@@ -401,7 +401,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         return key == null
                 ? record
                 : manager.find(record.task(), key)
-                        .filter(earlier -> !replaces || Transitions.isWaiting(earlier))
+                        .filter(earlier -> !replaces || earlier.isWaiting())
                         .orElseGet(() -> Transaction.registerUnlessDuplicate(record));
     }
 

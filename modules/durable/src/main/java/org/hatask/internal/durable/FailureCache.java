@@ -62,7 +62,7 @@ final class FailureCache {
         Optional<TaskRecord> record =
                 store.summaries(List.of(run.id())).stream().findFirst();
         return new Cause(
-                record.map(TaskRuns::lastError).orElse("see the log"),
+                record.map(TaskRecord::lastError).orElse("see the log"),
                 record.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null));
     }
 }

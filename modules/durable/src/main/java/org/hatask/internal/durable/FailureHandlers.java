@@ -81,7 +81,7 @@ record FailureHandlers(
                 Objects.requireNonNull(failed.failure()),
                 attempts,
                 attempts == 0 ? null : failed.lastNode(),
-                TaskRuns.scheduledTime(run).orElse(null),
+                run.scheduledTime().orElse(null),
                 run.batch() == null ? null : run.batch().batchId(),
                 Objects.requireNonNull(failed.failedAt()));
     }

@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +26,7 @@ final class FailureLog {
         if (failure == null) {
             return;
         }
-        String error = OneLine.of(failure.message(), TaskFailure.MAX_MESSAGE);
+        String error = failure.message();
         if (FailureHandlers.isNewFailure(before, after)) {
             String line = before.schedule() != null
                     ? "Scheduled run " + before.id() + " of task " + before.task() + ", planned for "

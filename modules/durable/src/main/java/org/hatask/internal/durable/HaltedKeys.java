@@ -40,7 +40,7 @@ public record HaltedKeys(String task, int count, List<HaltingTask> examples) {
 
         static HaltingTask of(TaskRecord task) {
             return new HaltingTask(
-                    task.id(), task.state(), task.flow().key(), TaskRuns.lastError(task), task.failedAt());
+                    task.id(), task.state(), task.flow().key(), task.lastError(), task.failedAt());
         }
     }
 

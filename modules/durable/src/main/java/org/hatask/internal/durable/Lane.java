@@ -57,7 +57,7 @@ public record Lane(
 
     /** Returns whether the task belongs to the lane of a key. */
     public static boolean contains(TaskRecord task) {
-        return hasKey(task.flow()) && Transitions.isWaiting(task);
+        return hasKey(task.flow()) && task.isWaiting();
     }
 
     /**

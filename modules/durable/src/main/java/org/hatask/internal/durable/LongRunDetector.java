@@ -71,12 +71,12 @@ public final class LongRunDetector {
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
                 boolean isBelowMinimum =
-                        TaskRuns.startedAt(run).plus(MIN_THRESHOLD).isAfter(now);
+                        run.startedAt().plus(MIN_THRESHOLD).isAfter(now);
                 Duration expected = isBelowMinimum
                         ? threshold(task, List.of(), List.of())
                         : threshold(task, history(run, historyByName), earlierRuns.apply(run));
                 runs.add(new LongRun(
-                        run.task(), run.id(), String.valueOf(run.lastNode()), TaskRuns.startedAt(run), expected));
+                        run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
             });
         }
         longRunIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();

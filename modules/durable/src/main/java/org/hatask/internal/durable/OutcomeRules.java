@@ -80,7 +80,7 @@ final class OutcomeRules {
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
-                && TaskRuns.rerunsOnNodeLoss(claimed.record())) {
+                && claimed.record().rerunsOnNodeLoss()) {
             // This counts towards the poison limit, because the call may have killed the node.
             return lostStep("The node that executed a nested task call was lost.");
         }
@@ -127,7 +127,7 @@ final class OutcomeRules {
     /** Returns whether a {@code then} task could not read the result of a task that this node lacks and another member has. */
     private boolean needsAnotherNode(TaskRecord record, Outcome.Failed failed) {
         return record.isThenTask()
-                && TaskRuns.rerunsOnNodeLoss(record)
+                && record.rerunsOnNodeLoss()
                 && failed.error() instanceof TaskResultException unreadable
                 && registry.find(unreadable.taskName()).isEmpty()
                 && members.get().stream()

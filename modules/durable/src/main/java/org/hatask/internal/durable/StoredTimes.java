@@ -2,6 +2,7 @@ package org.hatask.internal.durable;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import org.jspecify.annotations.Nullable;
 
 /** Restricts instants to the range and precision that every database supports. */
 public final class StoredTimes {
@@ -17,8 +18,8 @@ public final class StoredTimes {
         return one.isBefore(other) ? one : other;
     }
 
-    public static Instant later(Instant one, Instant other) {
-        return one.isAfter(other) ? one : other;
+    public static Instant later(Instant one, @Nullable Instant other) {
+ return other == null || one.isAfter(other) ? one : other;
     }
 
     /**

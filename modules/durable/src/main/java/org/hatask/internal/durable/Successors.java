@@ -36,7 +36,7 @@ record Successors(TaskStore store) {
         if (id != null) {
             store.change(
                     List.of(id),
-                    earlier -> Transitions.isWaiting(earlier) ? Transitions.cancel(earlier, store.now()) : earlier);
+                    earlier -> earlier.isWaiting() ? Transitions.cancel(earlier, store.now()) : earlier);
         }
     }
 }

@@ -24,7 +24,6 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
@@ -186,7 +185,7 @@ final class TaskPoller {
         lastClaimWasFull = records.size() == atMost;
         successfulClaims += records.isEmpty() ? 0 : 1;
         List<ClaimedTask> claimed = records.stream()
-                .map(record -> toClaimed(worker, record, effective, overdueBefore))
+                .map(record -> toClaimed(record, request))
                 .toList();
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
@@ -239,7 +238,7 @@ final class TaskPoller {
                 Instant now = store.now();
                 records.stream()
                         .filter(record -> limit.tasks().contains(record.task()))
-                        .map(TaskRuns::startedAt)
+                        .map(TaskRecord::startedAt)
                         .findFirst()
                         // The store's times are cut to whole milliseconds.
                         .ifPresent(start ->
@@ -265,17 +264,10 @@ final class TaskPoller {
         return claimableByName;
     }
 
-    private ClaimedTask toClaimed(
-            String worker, TaskRecord record, List<TaskLimit> effective, @Nullable Instant overdueBefore) {
-        TaskDefinition task = registry.find(record.task()).orElseThrow();
-        boolean overdue = overdueBefore != null && record.dueAt().isBefore(overdueBefore);
-        return new ClaimedTask(
-                worker,
-                task,
-                record,
-                nanoTime.getAsLong(),
-                overdue ? Integer.MAX_VALUE : record.flow().priority(),
-                ClusterLimits.applyingTo(task.names(), effective));
+    private ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
+TaskDefinition task = registry.find(record.task()).orElseThrow();
+List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.names(), request.limits());
+return new ClaimedTask(request.holder().worker(), task, record, nanoTime.getAsLong(), request.rank(record), ofTask);
     }
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */

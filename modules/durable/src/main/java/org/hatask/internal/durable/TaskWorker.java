@@ -208,7 +208,7 @@ final class TaskWorker {
 
     /** Wakes another node for a task that has returned to the store, if this node will not claim the task again. */
     private void signalIfReturned(TaskRecord task) {
-        if (Transitions.isWaiting(task)) {
+        if (task.isWaiting()) {
             // The claim leaves a task to other nodes after an attempt on this node.
             registry.find(task.task())
                     .filter(definition -> nodeId.equals(task.lastNode()) || !hasSlot(definition.name()))
@@ -293,7 +293,7 @@ final class TaskWorker {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
         for (ClaimedTask claimed : claimedTasks.all()) {
             if (!lease.isHeldBy(claimed.worker())
-                    && (TaskRuns.rerunsOnNodeLoss(claimed.record())
+                    && (claimed.record().rerunsOnNodeLoss()
                             || claimed.record().isExclusive()
                             || claimed.limits().stream().anyMatch(limit -> limit.concurrency() > 0))) {
                 runner.cancel(claimed, "the worker lease of this node could not be renewed");

@@ -35,7 +35,7 @@ public final class Transitions {
         requireState(task, TaskState.RUNNING);
         return task.edit(draft -> {
             draft.discardAttempt();
-            // The state matters, because the JDBC store derives from the state whether the time to live applies.
+            // The state matters, because the store derives from the state whether the time to live applies.
             TaskAttempt last = draft.attempts.isEmpty() ? null : draft.attempts.get(draft.attempts.size() - 1);
             boolean isRetry = last != null
                     && (last.number() > task.attemptsBefore()
@@ -86,7 +86,7 @@ public final class Transitions {
      */
     static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String reason) {
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, reason, null);
-        return markFailed(task, now, failure, TaskRuns.rerunsOnNodeLoss(task) ? Duration.ZERO : null);
+        return markFailed(task, now, failure, task.rerunsOnNodeLoss() ? Duration.ZERO : null);
     }
 
     /**
@@ -110,7 +110,7 @@ public final class Transitions {
     public static TaskRecord markLost(TaskRecord task, Instant now, String reason, int deathsToPark) {
         requireState(task, TaskState.RUNNING);
         boolean countsAsDeath =
-                !Objects.requireNonNull(TaskRuns.lastAttempt(task)).excused();
+                !Objects.requireNonNull(task.lastAttempt()).excused();
         return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
             draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);
@@ -129,7 +129,7 @@ public final class Transitions {
     private static void continueOrFail(TaskRecord task, TaskDraft draft, Instant now, String reason) {
         if (task.cancelRequested()) {
             draft.endClaim(TaskState.CANCELLED, now);
-        } else if (TaskRuns.rerunsOnNodeLoss(task)) {
+        } else if (task.rerunsOnNodeLoss()) {
             draft.endClaim(TaskState.PENDING, now);
         } else {
             String message = reason + " The task is not started again, because it has onNodeLoss = FAIL.";
@@ -159,7 +159,7 @@ public final class Transitions {
             if (task.state() == TaskState.PARKED
                     && task.failure() != null
                     && task.failure().kind() == TaskFailure.Kind.POISON
-                    && TaskRuns.rerunsOnNodeLoss(task)) {
+                    && task.rerunsOnNodeLoss()) {
                 draft.state = TaskState.PENDING;
                 draft.failure = null;
                 draft.failedAt = null;
@@ -257,14 +257,14 @@ public final class Transitions {
 
         // A successor that was cancelled before its start passes on its predecessor, which may still run.
         String inherited =
-                isWaiting(owner) || owner.attempt() == 0 ? owner.flow().predecessor() : null;
+                owner.isWaiting() || owner.attempt() == 0 ? owner.flow().predecessor() : null;
         TaskFlow flow = task.flow();
         TaskRecord next = task.withFlow(new TaskFlow(
                 flow.key(),
                 flow.priority(),
                 flow.ordered(),
                 owner.state() == TaskState.RUNNING ? owner.id() : inherited));
-        if (!isWaiting(owner)) {
+        if (!owner.isWaiting()) {
             return next;
         }
         return next.edit(draft -> {
@@ -277,14 +277,9 @@ public final class Transitions {
             draft.attempts.addAll(owner.attempts());
             draft.attemptsBefore = owner.attempt();
             draft.failedAt = owner.failedAt();
-            // After an attempt, the JDBC store applies the time to live only in RETRY_WAIT.
+            // After an attempt, the store applies the time to live only in RETRY_WAIT.
             draft.state = owner.attempt() == 0 ? TaskState.PENDING : TaskState.RETRY_WAIT;
         });
-    }
-
-    /** Returns whether the task is PENDING or in RETRY_WAIT. */
-    public static boolean isWaiting(TaskRecord task) {
-        return task.state() == TaskState.PENDING || task.state() == TaskState.RETRY_WAIT;
     }
 
     /**
@@ -311,12 +306,6 @@ public final class Transitions {
         }
         requireState(task, TaskState.RUNNING);
         return task.edit(draft -> draft.progress = text);
-    }
-
-    /** Records the trace of the running attempt. Called by the worker. */
-    static TaskRecord withTraceId(TaskRecord task, String traceId) {
-        requireState(task, TaskState.RUNNING);
-        return task.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(traceId)));
     }
 
     /** Resolves the failure on an operator's command. The state and the error stay. */

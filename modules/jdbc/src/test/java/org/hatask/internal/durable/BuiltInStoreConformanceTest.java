@@ -50,7 +50,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
                 change(kept.claimedBy(new Lease("w.1", "n1"), storeUnderTest().now(), 42, NodeLoss.RERUN));
         TaskRecord reported = change(Transitions.withProgress(running, "half ü€😀 \u0001 done"));
         TaskRecord failed = change(Transitions.markFailed(
-                Transitions.withTraceId(reported, "4bf92f35"),
+                reported.edit(draft -> draft.editLastAttempt(last -> last.withTraceId("4bf92f35"))),
                 storeUnderTest().now(),
                 new TaskFailure(TaskFailure.Kind.THREW, "no ü€😀", "{\"types\":[\"x\"]}"),
                 Duration.ofMillis(1)));

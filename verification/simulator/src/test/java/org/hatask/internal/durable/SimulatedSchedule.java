@@ -140,7 +140,7 @@ public final class SimulatedSchedule {
             violations.accept(
                     worker + " starts the run planned for " + planned + ", but the next planned time was " + expected);
         }
-        expected = TaskRuns.startedAt(run).truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
+        expected = run.startedAt().truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
     }
 
     /** A task cannot change its name, so a rename repeats a lost run as a new task. */
@@ -229,7 +229,7 @@ public final class SimulatedSchedule {
             }
             workers.stream()
                     .filter(other -> other.process.isRunning() && other.run != null)
-                    .filter(other -> TaskRuns.startedAt(other.run).isAfter(TaskRuns.startedAt(held)))
+                    .filter(other -> other.run.startedAt().isAfter(held.startedAt()))
                     .forEach(other -> violations.accept("the run of " + this + " goes on beside that of " + other));
         }
 

@@ -9,8 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Function;
-import java.util.function.ToIntFunction;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.TaskLimit;
@@ -103,11 +101,14 @@ public record ClaimRequest(
         return overdueBefore != null && dueAt.isBefore(overdueBefore);
     }
 
-    /** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
-    public <T> Comparator<T> order(ToIntFunction<T> priority, Function<T, Instant> dueAt) {
-        return Comparator.<T>comparingInt(
-                        task -> isOverdue(dueAt.apply(task)) ? Integer.MIN_VALUE : -priority.applyAsInt(task))
-                .thenComparing(dueAt);
+    /** Returns the rank of a due task. A higher rank starts first. */
+public int rank(TaskRecord task) {
+return isOverdue(task.dueAt()) ? Integer.MAX_VALUE : task.flow().priority();
+}
+
+/** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
+public Comparator<TaskRecord> order() {
+return Comparator.comparingInt(this::rank).reversed().thenComparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
     }
 
     /**

@@ -1,5 +1,7 @@
 package org.hatask.internal.durable.model;
 
+import org.hatask.internal.text.OneLine;
+
 /**
  * Identifies the worker that has claimed a task. The lease has no expiry time of its own: it is valid as long as the
  * worker is registered in the {@link TaskStore}.
@@ -10,7 +12,7 @@ package org.hatask.internal.durable.model;
 public record Lease(String worker, String nodeId) {
 
     public Lease {
-        worker = StoredValues.oneLine(worker);
-        nodeId = StoredValues.oneLine(nodeId);
+        worker = OneLine.of(worker);
+        nodeId = OneLine.of(nodeId);
     }
 }

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Instant;
+import org.hatask.internal.durable.StoredTimes;
 
 /**
  * Identifies the schedule that has submitted a task.
@@ -11,6 +12,6 @@ import java.time.Instant;
 public record ScheduledRun(String scheduleId, Instant scheduledFor) {
 
     public ScheduledRun {
-        scheduledFor = StoredValues.time(scheduledFor);
+        scheduledFor = StoredTimes.normalize(scheduledFor);
     }
 }

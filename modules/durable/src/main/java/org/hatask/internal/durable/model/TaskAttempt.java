@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.hatask.NodeLoss;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,12 +57,12 @@ public record TaskAttempt(
     }
 
     public TaskAttempt {
-        nodeId = StoredValues.oneLine(nodeId);
-        error = error == null ? null : StoredValues.oneLine(error);
-        traceId = traceId == null ? null : StoredValues.oneLine(traceId, MAX_TRACE_ID);
+        nodeId = OneLine.of(nodeId);
+        error = error == null ? null : OneLine.of(error);
+        traceId = traceId == null ? null : OneLine.of(traceId, MAX_TRACE_ID);
         Objects.requireNonNull(onNodeLoss);
-        startedAt = StoredValues.time(startedAt);
-        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
+        startedAt = StoredTimes.normalize(startedAt);
+        endedAt = endedAt == null ? null : StoredTimes.normalize(endedAt);
     }
 
     /** Creates an attempt that has just started. */

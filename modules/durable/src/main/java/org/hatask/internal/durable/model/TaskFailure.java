@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.model;
 
 import java.util.Objects;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,6 @@ public record TaskFailure(
 
     public TaskFailure {
         Objects.requireNonNull(kind);
-        message = StoredValues.oneLine(message, MAX_MESSAGE);
+        message = OneLine.of(message, MAX_MESSAGE);
     }
 }

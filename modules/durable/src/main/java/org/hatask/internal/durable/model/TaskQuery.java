@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.Set;
 import org.hatask.DurableTask;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.StoredTimes;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +65,7 @@ public record TaskQuery(
         private static final String SEPARATOR = "~";
 
         public Position {
-            submittedAt = StoredValues.time(submittedAt);
+            submittedAt = StoredTimes.normalize(submittedAt);
         }
 
         /** Returns the position of a record. */

@@ -4,10 +4,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,21 +98,19 @@ public record TaskRecord(
      */
     public TaskRecord {
         attempts = List.copyOf(attempts);
-        // A stored record may lack the field.
-        flow = Objects.requireNonNullElse(flow, TaskFlow.NONE);
-        submittedAt = StoredValues.time(submittedAt);
-        dueAt = StoredValues.time(dueAt);
-        expiresAt = expiresAt == null ? null : StoredValues.time(expiresAt);
-        endedAt = endedAt == null ? null : StoredValues.time(endedAt);
-        failedAt = failedAt == null ? null : StoredValues.time(failedAt);
+        submittedAt = StoredTimes.normalize(submittedAt);
+        dueAt = StoredTimes.normalize(dueAt);
+        expiresAt = expiresAt == null ? null : StoredTimes.normalize(expiresAt);
+        endedAt = endedAt == null ? null : StoredTimes.normalize(endedAt);
+        failedAt = failedAt == null ? null : StoredTimes.normalize(failedAt);
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
         // cleaned.
         check(
-                StoredValues.isOneLine(id) && StoredValues.isOneLine(task) && StoredValues.isOneLine(signature),
+                OneLine.isClean(id) && OneLine.isClean(task) && OneLine.isClean(signature),
                 "its id, name or signature contains a control character");
-        submittedBy = StoredValues.oneLine(submittedBy);
-        progress = progress == null ? null : StoredValues.oneLine(progress);
+        submittedBy = OneLine.of(submittedBy);
+        progress = progress == null ? null : OneLine.of(progress);
         check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
         check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
         check(batch == null || !batch.provisional() || state == TaskState.STAGED, "it is provisional but not STAGED");
@@ -182,9 +183,13 @@ public record TaskRecord(
         return lease != null && lease.worker().equals(worker);
     }
 
-    /** Returns whether the task waits, has reached its due time and has not expired. */
+    public boolean isWaiting() {
+return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
+}
+
+/** Returns whether the task waits, has reached its due time and has not expired. */
     public boolean isDue(Instant now) {
-        return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT) && !dueAt.isAfter(now) && !isOutdated(now);
+        return isWaiting() && !dueAt.isAfter(now) && !isOutdated(now);
     }
 
     /** Returns whether other work waits for the end of this task, so that an attempt must never outlast its claim. */
@@ -195,7 +200,7 @@ public record TaskRecord(
     /** Returns whether the task waits and its time to live is over. */
     public boolean isOutdated(Instant now) {
         Instant latestStart = latestStart();
-        return (state == TaskState.PENDING || state == TaskState.RETRY_WAIT)
+        return isWaiting()
                 && latestStart != null
                 && !now.isBefore(latestStart);
     }
@@ -215,7 +220,7 @@ public record TaskRecord(
      * @throws IllegalStateException unless the task is PENDING or in RETRY_WAIT
      */
     public TaskRecord claimedBy(Lease holder, Instant now, long epoch, NodeLoss onNodeLoss) {
-        if (state != TaskState.PENDING && state != TaskState.RETRY_WAIT) {
+        if (!isWaiting()) {
             throw new IllegalStateException("Task " + this + " cannot be claimed, because it does not wait");
         }
         return edit(draft -> {
@@ -289,7 +294,29 @@ public record TaskRecord(
         return last == null ? null : last.nodeId();
     }
 
-    private @Nullable TaskAttempt lastAttempt() {
+    /** Returns when the last attempt started, or the submission time if there is no attempt yet. */
+public Instant startedAt() {
+TaskAttempt last = lastAttempt();
+return last == null ? submittedAt : last.startedAt();
+}
+
+/** Returns the planned time if a schedule has submitted the task. */
+public Optional<Instant> scheduledTime() {
+return Optional.ofNullable(schedule).map(ScheduledRun::scheduledFor);
+}
+
+/** Returns whether the task starts again if its last attempt is interrupted or lost. */
+public boolean rerunsOnNodeLoss() {
+TaskAttempt last = lastAttempt();
+return last != null && last.onNodeLoss() == NodeLoss.RERUN;
+}
+
+/** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */
+public @Nullable String lastError() {
+return failure != null ? failure.message() : attempts.stream().map(TaskAttempt::error).filter(Objects::nonNull).reduce((earlier, later) -> later).orElse(null);
+}
+
+public @Nullable TaskAttempt lastAttempt() {
         return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
     }
 

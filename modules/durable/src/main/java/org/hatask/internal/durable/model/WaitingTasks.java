@@ -3,6 +3,7 @@ package org.hatask.internal.durable.model;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.internal.text.OneLine;
 
 /**
  * Holds the number of waiting tasks that have the same task name and method signature.
@@ -20,8 +21,8 @@ public record WaitingTasks(String task, String signature, long count, long due) 
      * without creating a {@link TaskRecord}, whose constructor would reject such characters.
      */
     public WaitingTasks {
-        task = StoredValues.oneLine(task);
-        signature = StoredValues.oneLine(signature);
+        task = OneLine.of(task);
+        signature = OneLine.of(signature);
     }
 
     /** Adds up the parts that have the same name and signature. */

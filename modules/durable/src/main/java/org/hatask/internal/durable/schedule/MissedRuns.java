@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.function.Consumer;
 import org.hatask.Misfire;
 import org.hatask.ScheduleMissedEvent;
+import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +29,7 @@ record MissedRuns(Consumer<? super ScheduleMissedEvent> events) {
      * @param busyUntil until when the previous run has kept this run from starting, or null
      */
     boolean check(Schedule.Key key, Timetable timetable, Misfire misfire, @Nullable Instant busyUntil, Instant now) {
-        Instant startable = Timetable.later(timetable.next(), busyUntil);
+        Instant startable = StoredTimes.later(timetable.next(), busyUntil);
         if (!isLate(startable, now)) {
             return false;
         }

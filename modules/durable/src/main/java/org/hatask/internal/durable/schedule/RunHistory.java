@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.HaSchedule;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.TaskRuns;
+import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +44,7 @@ public record RunHistory(
      * @param missed the number of planned times that the run covers too late
      */
     RunHistory with(TaskRecord run, int missed) {
-        TaskAttempt last = TaskRuns.lastAttempt(run);
+        TaskAttempt last = run.lastAttempt();
         HaSchedule.Totals counted = new HaSchedule.Totals(
                 totals.runs() + (last != null || hasFailed(run) ? 1 : 0),
                 totals.failed() + (hasFailed(run) ? 1 : 0),
@@ -81,7 +81,7 @@ public record RunHistory(
                 break;
             }
             wasInterrupted = attempt.wasInterruptedOrLost();
-            end = Timetable.later(end, attempt.endedAt());
+            end = StoredTimes.later(end, attempt.endedAt());
         }
         return end;
     }
@@ -91,7 +91,7 @@ public record RunHistory(
     }
 
     static Instant scheduledFor(TaskRecord run) {
-        return TaskRuns.scheduledTime(run).orElse(run.submittedAt());
+        return run.scheduledTime().orElse(run.submittedAt());
     }
 
     /** Returns the start of the first attempt, or the end of a run without an attempt. */
@@ -101,6 +101,6 @@ public record RunHistory(
 
     /** Returns when the run finished or was parked. */
     static Instant endOf(TaskRecord run) {
-        return Timetable.later(TaskRuns.startedAt(run), run.endedAt() != null ? run.endedAt() : run.failedAt());
+        return StoredTimes.later(run.startedAt(), run.endedAt() != null ? run.endedAt() : run.failedAt());
     }
 }

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import org.hatask.Misfire;
 import org.hatask.TaskState;
 import org.hatask.Timing;
-import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -147,7 +146,7 @@ public record Schedule(
                 || !task.task().equals(key.task()) && !declarations.isKnownToAll(task.task());
         boolean isSuperseded = !isForNextTime(task)
                 || task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments()));
-        return Transitions.isWaiting(task)
+        return task.isWaiting()
                 && (!isActive() || hasRun(RunKind.REMOVED) || lacksNode || hasRun(RunKind.PLANNED) && isSuperseded);
     }
 

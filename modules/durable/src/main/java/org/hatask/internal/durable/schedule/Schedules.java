@@ -21,7 +21,6 @@ import org.hatask.internal.durable.CheckedCall;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.TaskFailures;
-import org.hatask.internal.durable.TaskRuns;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.TaskAttempt;
@@ -168,7 +167,7 @@ public final class Schedules {
     }
 
     private TaskRecord continueNow(TaskRecord run, @Nullable Instant time, Set<String> paused) {
-        if (time == null && Transitions.isWaiting(run)) {
+        if (time == null && run.isWaiting()) {
             return Transitions.withDueTime(run, tasks.now());
         }
         String waits = isPaused(run.task(), paused) ? "waits until the task is resumed" : "waits to start";
@@ -367,7 +366,7 @@ public final class Schedules {
     }
 
     private static HaSchedule.@Nullable Run lastAttempt(@Nullable TaskRecord run, RunHistory history) {
-        TaskAttempt attempt = run == null ? null : TaskRuns.lastAttempt(run);
+        TaskAttempt attempt = run == null ? null : run.lastAttempt();
         if (attempt != null) {
             String outcome = attempt.end() == null ? null : attempt.end().name();
             return new HaSchedule.Run(

@@ -108,7 +108,7 @@ public record Timetable(
 
     /** Advances past the run for {@code next}. Unless the policy is RUN_ALL, the run covers all planned times until its start. */
     Timetable afterRun(Misfire misfire, Instant startedAt, Instant finishedAt) {
-        return advance(misfire == Misfire.RUN_ALL ? next : later(next, startedAt), finishedAt);
+        return advance(misfire == Misfire.RUN_ALL ? next : StoredTimes.later(next, startedAt), finishedAt);
     }
 
     /** Advances to the first planned time after {@code coveredUntil}. */
@@ -119,7 +119,7 @@ public record Timetable(
         Instant until = former.until();
         FormerTimings remaining =
                 new FormerTimings(former.timings(), nextTime(former.timings(), next, coveredUntil, finishedAt), until);
-        Instant first = nextTime(timings, until, later(coveredUntil, until), finishedAt);
+        Instant first = nextTime(timings, until, StoredTimes.later(coveredUntil, until), finishedAt);
         return new Timetable(timings, zone, remaining.hasTimesLeft() ? remaining.next() : first, remaining);
     }
 
@@ -159,14 +159,10 @@ public record Timetable(
         boolean nextIsFormer = former != null && former.hasTimesLeft();
         if (keepsNext || nextIsFormer) {
             List<Timing> timingsOfNext = former != null && nextIsFormer ? former.timings() : timings;
-            return new Timetable(wanted, zone, next, new FormerTimings(timingsOfNext, next, later(next, now)));
+            return new Timetable(wanted, zone, next, new FormerTimings(timingsOfNext, next, StoredTimes.later(next, now)));
         }
         FormerTimings replaced = former == null ? new FormerTimings(timings, next, now) : former;
         return new Timetable(wanted, zone, nextTime(wanted, now, now, now), replaced);
-    }
-
-    static Instant later(Instant time, @Nullable Instant other) {
-        return other != null && other.isAfter(time) ? other : time;
     }
 
     /**

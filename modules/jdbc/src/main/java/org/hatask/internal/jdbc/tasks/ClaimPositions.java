@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.hatask.internal.durable.Lane;
 import org.hatask.internal.durable.ScanBudget;
-import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -132,7 +132,7 @@ final class ClaimPositions {
     }
 
     private static Queue queue(TaskRecord task) {
-        return new Queue(TaskQueue.of(task).keyed(), task.flow().priority());
+        return new Queue(Lane.hasKey(task.flow()), task.flow().priority());
     }
 
     private static long dueAt(TaskRecord task) {

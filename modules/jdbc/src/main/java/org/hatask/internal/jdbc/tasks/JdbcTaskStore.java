@@ -20,7 +20,6 @@ import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ScanBudget;
-import org.hatask.internal.durable.TaskQueue;
 import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
@@ -464,7 +463,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                         vacuum.isBlocked(),
                         starts -> quarantine.filter(new JdbcClaim(connections, request, now, starts).run()))
                 .stream()
-                .sorted(TaskQueue.claimOrder(request))
+                .sorted(request.order())
                 .toList();
     }
 

@@ -16,6 +16,7 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -184,8 +185,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /** The age of a much earlier time, which only a corrupt row has, would overflow. */
     private static Instant notBefore1970(ResultSet row, String column) throws SQLException {
-        Instant time = SqlTimes.require(row, column);
-        return time.isBefore(Instant.EPOCH) ? Instant.EPOCH : time;
+        return StoredTimes.later(Instant.EPOCH, SqlTimes.require(row, column));
     }
 
     /** Adds up the queues of each name. Once the count of a name has reached its cap, only due tasks are read. */

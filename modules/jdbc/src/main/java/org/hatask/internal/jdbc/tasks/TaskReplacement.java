@@ -170,6 +170,6 @@ record TaskReplacement(
     }
 
     private static boolean waits(Optional<TaskRecord> task) {
-        return task.filter(Transitions::isWaiting).isPresent();
+        return task.filter(TaskRecord::isWaiting).isPresent();
     }
 }

@@ -33,7 +33,7 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.CheckedCall;
-import org.hatask.internal.durable.TaskRuns;
+import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -456,7 +456,7 @@ class SchedulesTest {
 
         node.override("nightly", "", Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC));
 
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("02T02:00"));
+        assertThat(current("nightly").scheduledTime()).contains(at("02T02:00"));
         database.now = at("02T02:01");
         change(found -> Transitions.markSucceeded(found, database.now, "null"));
         assertThat(only("nightly").dueAt()).isEqualTo("2028-02-29T00:00:00Z");
@@ -475,9 +475,9 @@ class SchedulesTest {
         put(node, task, "anna", Timing.cron("0 10,30 13 * * *", ZoneOffset.UTC), "[]");
 
         database.now = at("01T13:40");
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T13:00"));
+        assertThat(current("nightly").scheduledTime()).contains(at("01T13:00"));
         run("nightly", Duration.ZERO);
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T13:30"));
+        assertThat(current("nightly").scheduledTime()).contains(at("01T13:30"));
     }
 
     @Test
@@ -491,7 +491,7 @@ class SchedulesTest {
         List<Long> seconds = new ArrayList<>();
         while (!only("each").dueAt().isAfter(database.now)) {
             seconds.add(Duration.between(
-                            start, TaskRuns.scheduledTime(current("each")).orElseThrow())
+                            start, current("each").scheduledTime().orElseThrow())
                     .toSeconds());
             run("each", Duration.ZERO);
         }
@@ -509,15 +509,15 @@ class SchedulesTest {
 
         node.run("nightly", "", at("01T02:00"));
 
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T02:00"));
+        assertThat(current("nightly").scheduledTime()).contains(at("01T02:00"));
         assertThatIllegalStateException()
                 .isThrownBy(() -> node.run("nightly", "", at("01T03:00")))
                 .withMessageContaining("waits to start");
         run("nightly", Duration.ofMinutes(1));
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("02T02:00"));
+        assertThat(current("nightly").scheduledTime()).contains(at("02T02:00"));
         run("nightly", Duration.ofMinutes(1));
         node.run("nightly", "", null);
-        assertThat(TaskRuns.scheduledTime(current("nightly")))
+        assertThat(current("nightly").scheduledTime())
                 .as("the time of the command")
                 .contains(database.now);
     }
@@ -587,7 +587,7 @@ class SchedulesTest {
         assertThat(current("nightly").arguments())
                 .as("a run that has not started")
                 .isEqualTo("[9]");
-        assertThat(TaskRuns.scheduledTime(current("nightly"))).contains(at("01T12:09"));
+        assertThat(current("nightly").scheduledTime()).contains(at("01T12:09"));
 
         assertThat(node.remove("nightly", "anna")).isTrue();
         assertThat(node.remove("nightly", "anna")).isFalse();
@@ -724,7 +724,7 @@ class SchedulesTest {
         String task = definition.name();
         Instant expected = database.now.truncatedTo(ChronoUnit.SECONDS).plusSeconds(1);
         for (int run = 0; run < 20; run++) {
-            database.now = Timetable.later(database.now, only(task).dueAt())
+            database.now = StoredTimes.later(database.now, only(task).dueAt())
                     .plusMillis(random.nextInt(10) == 0 ? 30_000 : random.nextInt(1500));
             do {
                 assertThat(begin(task)).isNull();
