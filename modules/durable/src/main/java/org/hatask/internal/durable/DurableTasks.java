@@ -347,7 +347,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                 stored.accept(storedRecords);
             };
             if (Transaction.isOpen() && !store.joinsTransaction()) {
-                records.forEach(record -> PayloadLimit.requireFit(store, record));
+                records.forEach(store::requireStorable);
                 List<TaskRecord> expected = IntStream.range(0, ids.size())
                         .mapToObj(i -> expectedRecord(records.get(i), submissions.get(i).replaces))
                         .toList();
@@ -378,7 +378,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         if (submissions.stream().noneMatch(submission -> submission.replaces)) {
             return store.submit(records);
         }
-        records.forEach(record -> PayloadLimit.requireFit(store, record));
+        records.forEach(store::requireStorable);
         List<TaskRecord> stored = new ArrayList<>();
         for (int i = 0; i <= records.size(); i++) {
             boolean replaces = i < records.size() && submissions.get(i).replaces;
@@ -446,7 +446,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                                         + " or let a child submit this task.");
                     }
                     TaskRecord child = submission.toRecord(manager.nextId(), now);
-                    PayloadLimit.requireFit(store, child);
+                    store.requireStorable(child);
                     return child;
                 })
                 .toList());

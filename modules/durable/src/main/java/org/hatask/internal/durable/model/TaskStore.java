@@ -44,6 +44,9 @@ public interface TaskStore extends AutoCloseable {
     /** Returns whether the record is within the store's size limit for one task. Must not block. */
     boolean fits(TaskRecord record);
 
+/** Throws if {@link #submit} would reject a value of the task. Does not access the database. */
+void requireStorable(TaskRecord task);
+
     /**
      * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *

@@ -18,7 +18,6 @@ import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
 import org.hatask.internal.durable.CheckedCall;
-import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.durable.TaskFailures;
 import org.hatask.internal.durable.Transitions;
@@ -113,7 +112,7 @@ public final class Schedules {
         Schedule.Key key =
                 new Schedule.Key(task.mostCommonName(node.cluster().view().members()), id);
         RunTemplate template = RunTemplate.of(registry, task, call.arguments(), call.taskKey());
-        PayloadLimit.requireFit(tasks, template.toTask("", key, now, now, ""));
+        tasks.requireStorable( template.toTask("", key, now, now, ""));
         return Schedule.create(key, now, Timetable.create(List.of(timing), now, null), task.misfire(), template);
     }
 

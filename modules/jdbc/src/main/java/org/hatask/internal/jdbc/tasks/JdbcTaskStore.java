@@ -18,7 +18,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.PayloadLimit;
 import org.hatask.internal.durable.ScanBudget;
 import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
@@ -97,7 +96,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
              ORDER BY {h2 cluster, waiting,} expires_at}
             """.formatted(PAYLOAD_BYTES);
 
-    private final PayloadLimit limit;
+    private final int maxPayload;
 
     private final Semaphore keyedInsertPermits = new Semaphore(REQUEST_CONNECTIONS - 1);
     private final WorkerTable workers;
@@ -146,7 +145,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
-        limit = new PayloadLimit(settings.maxPayload());
+        maxPayload = settings.maxPayload();
         connections = forWorker ? pools.worker() : pools.requests();
 
         workers = new WorkerTable(connections, pools.leases());
@@ -218,7 +217,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean fits(TaskRecord task) {
-        return limit.allows(task);
+        return task.arguments().length() <= maxPayload && (task.result() == null || task.result().length() <= maxPayload);
     }
 
     @Override
@@ -226,7 +225,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         if (tasks.isEmpty()) {
             return List.of();
         }
-        requireStorable(tasks);
+        tasks.forEach(this::requireStorable);
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
@@ -247,7 +246,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public TaskRecord replaceWaiting(TaskRecord task) {
-        requireStorable(List.of(task));
+        requireStorable(task);
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
             TaskRecord stored =
@@ -259,15 +258,15 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                 task, () -> connections.runInTransaction(new TaskReplacement(task, connections, null)::write));
     }
 
-    private void requireStorable(List<TaskRecord> tasks) {
-        limit.requireAllowed(tasks);
-        for (TaskRecord task : tasks) {
+    @Override
+public void requireStorable(TaskRecord task) {
+if (!fits(task)) {
+throw new TaskStoreException("The arguments of task " + task.task() + " are too large: " + task.arguments().length() + " characters of JSON, at most " + maxPayload + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.", null);
+}
             if (task.key() != null && task.key().indexOf('\0') >= 0) {
                 throw new TaskStoreException(
                         "The idempotency key of task " + task.task()
-                                + " contains the character NUL, which databases cannot store. Use another key.",
-                        null);
-            }
+                                + " contains the character NUL, which databases cannot store. Use another key.", null);
         }
     }
 
