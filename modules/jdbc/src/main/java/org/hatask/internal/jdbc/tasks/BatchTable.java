@@ -106,7 +106,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
                 return false;
             }
             delete(session, "{tasks}", "state = 'STAGED'", batch.deletedStagedTasks);
-            new TaskInsertion(batch.newTasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+            TaskInsertion.insert(session, batch.newTasks, connections.encryptedColumns());
             // A cancellation is repeated, so it need not wait for a frozen node that has locked its task.
             TaskUpdates.IfLocked ifLocked =
                     batch.state == BatchState.CANCELLING ? TaskUpdates.IfLocked.SKIP : TaskUpdates.IfLocked.WAIT;

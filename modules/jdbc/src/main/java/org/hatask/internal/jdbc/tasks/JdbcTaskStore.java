@@ -503,10 +503,6 @@ throw new TaskStoreException("The arguments of task " + task.task() + " are too 
         return find(ids);
     }
 
-    private List<String> names(String sql) {
-        return connections.query(sql, Map.of(), row -> OneLine.of(row.getString(1)));
-    }
-
     // Flow control
 
     @Override
@@ -538,7 +534,7 @@ throw new TaskStoreException("The arguments of task " + task.task() + " are too 
 
     @Override
     public Set<String> paused() {
-        return new TreeSet<>(names(TaskQueries.SELECT_PAUSED_NAMES));
+        return new TreeSet<>(connections.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> OneLine.of(row.getString(1))));
     }
 
     @Override

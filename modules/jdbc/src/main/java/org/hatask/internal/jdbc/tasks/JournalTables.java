@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -74,18 +75,10 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                 for (List<Entry> part : SqlSession.partition(
                         entries.stream().filter(entry -> entry.kind() == kind).toList())) {
                     // Progress takes no lock, so that it never waits for the commit of its task.
-                    List<Map.Entry<String, Long>> claims = session.query(
-                            kind == Kind.CHECKPOINT ? LOCK_CLAIMS : CLAIMS,
-                            Map.of(
-                                    "ids",
-                                    part.stream()
-                                            .map(entry -> entry.task().id())
-                                            .toList()),
-                            row -> Map.entry(row.getString("id"), row.getLong("claim_no")));
-                    part.stream()
-                            .filter(entry -> claims.contains(
-                                    Map.entry(entry.task().id(), entry.task().claimNo())))
-                            .forEach(held::add);
+                    String query = kind == Kind.CHECKPOINT ? LOCK_CLAIMS : CLAIMS;
+List<TaskRecord> tasks = part.stream().map(Entry::task).toList();
+Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
+part.stream().filter(entry -> isHeld.test(entry.task())).forEach(held::add);
                 }
                 save(session, kind, held);
             }

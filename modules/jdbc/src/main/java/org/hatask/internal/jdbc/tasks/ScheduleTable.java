@@ -68,7 +68,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     }
 
     private static String index(String name) {
-        return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{scheduleIndex}_" + name);
+        return "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted("{indexPrefix}schedule_" + name);
     }
 
     private ScheduleColumns columns() {
@@ -110,7 +110,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
                 session.connection().rollback();
                 return false;
             }
-            new TaskInsertion(newTasks, connections.encryptedColumns(), ids -> List.of()).write(session);
+            TaskInsertion.insert(session, newTasks, connections.encryptedColumns());
             return true;
         });
     }

@@ -97,15 +97,13 @@ final class TaskInsertion {
         insert(
                 session,
                 newTasks,
-                LaneSignals.writeWithPositions(session, newTasks, encryptedColumns),
                 encryptedColumns);
         return stored;
     }
 
-    /** Inserts the rows of tasks. {@code positions} holds the {@linkplain LaneSignals positions} of the tasks that have one, by id. */
-    static void insert(
-            SqlSession session, List<TaskRecord> tasks, Map<String, Long> positions, EncryptedColumns encrypted)
-            throws SQLException {
+    /** Inserts the rows and the signals of tasks that have no idempotency key, or already own theirs. */
+static void insert(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted) throws SQLException {
+Map<String, Long> positions = LaneSignals.writeWithPositions(session, tasks, encrypted);
         Function<TaskRecord, Map<String, ?>> values = task -> {
             Map<String, Object> row = Column.values(Column.ALL, task, encrypted);
             row.put(Column.POSITION, SqlSession.nullable(positions.get(task.id()), Types.BIGINT));

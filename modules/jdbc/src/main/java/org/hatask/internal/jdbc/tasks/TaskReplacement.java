@@ -78,12 +78,7 @@ record TaskReplacement(
     }
 
     private TaskRecord insert(SqlSession session, TaskRecord next) throws SQLException {
-        List<TaskRecord> tasks = List.of(next);
-        TaskInsertion.insert(
-                session,
-                tasks,
-                LaneSignals.writeWithPositions(session, tasks, connections.encryptedColumns()),
-                connections.encryptedColumns());
+        TaskInsertion.insert(session, List.of(next), connections.encryptedColumns());
         return next;
     }
 

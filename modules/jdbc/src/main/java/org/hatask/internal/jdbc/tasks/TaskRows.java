@@ -11,7 +11,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskJson;
 import org.hatask.internal.durable.model.BatchMember;
@@ -114,13 +113,6 @@ final class TaskRows {
         return this;
     }
 
-    /** Returns the state with this name; empty if there is none. */
-    static Optional<TaskState> state(String name) {
-        return Stream.of(TaskState.values())
-                .filter(state -> state.name().equals(name))
-                .findFirst();
-    }
-
     /** Replaces each collected task in place, and returns this object. */
     TaskRows map(UnaryOperator<TaskRecord> change) {
         tasks.replaceAll(change);
@@ -158,7 +150,7 @@ final class TaskRows {
             throw new IllegalArgumentException("its claim number is out of range");
         }
         TaskState state =
-                state(row.getString("state")).orElseThrow(() -> new IllegalArgumentException("its state is unknown"));
+                TaskState.valueOf(row.getString("state"));
         // Only a success writes a result, also for a void method. So the encrypted result proves the state.
         if (row.getString(EncryptedColumns.KEY_ID) != null
                 && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {

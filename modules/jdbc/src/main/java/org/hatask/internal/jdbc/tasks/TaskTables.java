@@ -48,7 +48,6 @@ final class TaskTables {
                 table,
                 Map.ofEntries(
                         Map.entry("schedules", settings.prefix() + "schedule"),
-                        Map.entry("scheduleIndex", StringUtils.unqualify(settings.prefix() + "schedule")),
                         Map.entry("indexPrefix", StringUtils.unqualify(settings.prefix())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -17,7 +18,6 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
-import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 
 /**
@@ -36,12 +36,12 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final String LOCK = """
             SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
-            WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} ORDER BY id {lock}
+            WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} ORDER BY id FOR UPDATE
             """;
 
     private static final String LOCK_CLAIMS = """
             SELECT id, claim_no FROM {tasks} {primaryKey}
-            WHERE id IN (:ids) AND {filter state = 'RUNNING' AND NOT cancel_requested} ORDER BY id {lock}
+            WHERE id IN (:ids) AND {filter state = 'RUNNING' AND NOT cancel_requested} ORDER BY id FOR UPDATE SKIP LOCKED
             """;
 
     static final String INSERT_INTO_HISTORY = "INSERT INTO {history} (cluster, %s) VALUES ({cluster}, %s)"
@@ -62,7 +62,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 DELETE FROM {tasks} WHERE id = ANY (ARRAY(
                     SELECT held.id FROM s, LATERAL (
                         SELECT id FROM {tasks}
-                        WHERE id = s.id AND {filter claim_no = s.claim_no AND state = 'RUNNING' AND NOT cancel_requested} {lock}) held))
+                        WHERE id = s.id AND {filter claim_no = s.claim_no AND state = 'RUNNING' AND NOT cancel_requested} FOR UPDATE SKIP LOCKED) held))
                 RETURNING *)
             INSERT INTO {history} (cluster, %s)
             SELECT ended.cluster, %s FROM ended JOIN s ON s.id = ended.id
@@ -77,11 +77,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     /** What a statement does with a row that another transaction has locked. */
     enum IfLocked {
         WAIT,
-        SKIP;
-
-        private String in(String sql) {
-            return sql.replace("{lock}", this == WAIT ? "FOR UPDATE" : "FOR UPDATE SKIP LOCKED");
-        }
+        SKIP
     }
 
     /** Returns the statement that writes these columns of a locked task. Expects the parameters from {@link Column#values}. */
@@ -98,31 +94,29 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /** Implements {@link TaskStore#succeed}. */
     Set<String> succeed(List<TaskRecord> tasks) {
-        SqlCallback<SqlSession, Set<String>> work = session -> succeed(session, tasks, IfLocked.SKIP);
         return withoutDuplicates(
                 ids(tasks),
                 () -> connections.database() == Database.POSTGRESQL
-                        ? connections.runReadCommitted(work)
-                        : connections.runInTransaction(work));
+                        ? connections.runReadCommitted(session -> succeedInOneStatement(session, tasks))
+                        : connections.runInTransaction(session -> succeedInSeveralStatements(session, tasks)));
     }
 
-    /** Stores successes in the given transaction, and returns the ids of the written tasks. */
-    Set<String> succeed(SqlSession session, List<TaskRecord> tasks, IfLocked ifLocked) throws SQLException {
-        if (session.database() == Database.POSTGRESQL) {
-            return Set.copyOf(session.query(
-                    ifLocked.in(SUCCEED_IN_POSTGRESQL),
-                    Column.arrays(SUCCESS_COLUMNS, tasks, connections.encryptedColumns()),
-                    row -> row.getString("id")));
-        }
-        Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(
-                ifLocked.in(LOCK_CLAIMS),
-                Map.of("ids", ids(tasks)),
-                row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
-        List<TaskRecord> held = tasks.stream()
-                .filter(task -> claims.contains(Map.entry(task.id(), task.claimNo())))
-                .toList();
-        moveToHistory(session, held);
-        return Set.copyOf(ids(held));
+    private Set<String> succeedInOneStatement(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+Map<String, Object> arrays = Column.arrays(SUCCESS_COLUMNS, tasks, connections.encryptedColumns());
+return Set.copyOf(session.query(SUCCEED_IN_POSTGRESQL, arrays, row -> row.getString("id")));
+}
+
+private Set<String> succeedInSeveralStatements(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+Predicate<TaskRecord> isHeld = readClaims(session, LOCK_CLAIMS, tasks);
+List<TaskRecord> held = tasks.stream().filter(isHeld).toList();
+moveToHistory(session, held);
+return Set.copyOf(ids(held));
+}
+
+/** Runs a query for the claims of the tasks. The result tests whether the query has found the claim of a task. */
+static Predicate<TaskRecord> readClaims(SqlSession session, String query, List<TaskRecord> tasks) throws SQLException {
+Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(query, Map.of("ids", ids(tasks)), row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
+return task -> claims.contains(Map.entry(task.id(), task.claimNo()));
     }
 
     /** Implements {@link TaskStore#change(Collection, UnaryOperator, Function)}. */
@@ -139,9 +133,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
                             .map(handlers)
                             .flatMap(Optional::stream)
                             .toList();
-                    if (!newTasks.isEmpty()) {
-                        new TaskInsertion(newTasks, connections.encryptedColumns(), owners -> List.of()).write(session);
-                    }
+                    TaskInsertion.insert(session, newTasks, connections.encryptedColumns());
                     return changes;
                 }));
     }
@@ -154,7 +146,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         // All nodes lock rows in the order of their ids, which prevents deadlocks.
         for (List<String> part :
                 SqlSession.partition(ids.stream().distinct().sorted().toList())) {
-            locked.select(ifLocked.in(LOCK), Map.of("ids", part));
+            locked.select(ifLocked == IfLocked.SKIP ? LOCK + "SKIP LOCKED" : LOCK, Map.of("ids", part));
         }
         List<TaskChange> changes = locked.tasks().stream()
                 .map(task -> new TaskChange(task, rule.apply(task)))
