@@ -193,7 +193,7 @@ public final class AttemptJournal implements Journal {
                 .map(transaction -> commits.get(transaction.identity()))
                 .map(AttemptCommit::checkpoint)
                 .or(() -> Optional.ofNullable(deferred.get(Thread.currentThread())))
-                .or(() -> JournalWriter.retryDuringOutage(stored));
+                .or(() -> TaskStoreOutage.outlast(stored, () -> false));
     }
 
     @Override

@@ -420,19 +420,6 @@ final class AttemptRunner {
         }
     }
 
-    /** Writes a change for which no phase of the task waits, and logs a failure. */
-    private CompletableFuture<WriteResult> writeInBackground(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
-        return changeWriter.change(claimed, step).whenComplete((result, error) -> {
-            if (error != null) {
-                log.warn(
-                        "A status update of task {} could not be stored and is dropped. The stored record"
-                                + " may be outdated until the next write",
-                        claimed,
-                        error);
-            }
-        });
-    }
-
     /**
      * Records the attempts that are still running as lost, and stops the writer.
      *
@@ -458,10 +445,12 @@ final class AttemptRunner {
                 UnaryOperator<TaskRecord> step = isExcusedByShutdown(claimed)
                         ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt()))
                         : lost;
-                writeInBackground(claimed, step).thenAccept(result -> {
-                    if (result == WriteResult.WRITTEN) {
-                        FailureLog.logIfFailed(before, claimed.record(), null);
-                    }
+                changeWriter.change(claimed, step).whenComplete((result, error) -> {
+if (result == WriteResult.WRITTEN) {
+FailureLog.logIfFailed(before, claimed.record(), null);
+} else if (error != null) {
+log.warn("The loss of task {} could not be stored. Another node recovers it", claimed, error);
+}
                 });
             }
         }

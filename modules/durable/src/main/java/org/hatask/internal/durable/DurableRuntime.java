@@ -12,7 +12,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.ClusterState;
@@ -23,7 +22,6 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.ScheduleRuntime;
 import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.execute.DaemonThreads;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.Signal;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -94,13 +92,7 @@ final class DurableRuntime {
                 newScheduler(1),
                 storeMonitor);
         Predicate<TaskRecord> hasBatch = task -> task.batch() != null
-                || registry.find(task.task()).map(TaskDefinition::then).isPresent();
-        Consumer<TaskRecord> onWritten = task -> {
-            if (hasBatch.test(task)) {
-                batches.onChanged(task);
-            }
-            onResult(task);
-        };
+                || batches.startsBatch(task.task());
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         Function<TaskStore, TaskChanges> changesIn = target ->
@@ -126,7 +118,7 @@ final class DurableRuntime {
                 },
                 batches::readResult,
                 System::nanoTime,
-                onWritten);
+                this::onResult);
         supervisor = new TaskSupervisor(
                 reservedStore,
                 reservedWriter,
@@ -202,7 +194,8 @@ final class DurableRuntime {
     }
 
     private void onResult(TaskRecord task) {
-        results.notifyWaiters(task);
+        batches.onChanged(task);
+results.notifyWaiters(task);
         schedules.onChanged(task);
         worker.signalIfFinished(task);
     }
@@ -210,7 +203,6 @@ final class DurableRuntime {
     /** Notifies the pollers after an operator or the application has changed a stored task. */
     void onChanged(TaskRecord task) {
         onResult(task);
-        batches.onChanged(task);
         worker.announceChanged(task, ClusterLimits.applyingTo(List.of(task.task()), limits.effective()));
     }
 

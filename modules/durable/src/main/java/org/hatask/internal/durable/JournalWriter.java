@@ -1,6 +1,5 @@
 package org.hatask.internal.durable;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -9,11 +8,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.Supplier;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.execute.DaemonThreads;
-import org.hatask.spi.StoreUnavailableException;
 
 /**
  * Writes progress, and checkpoints outside a transaction, on its own thread. The entries that arrive during a write form the next batch.
@@ -21,7 +17,6 @@ import org.hatask.spi.StoreUnavailableException;
  */
 final class JournalWriter implements AutoCloseable {
 
-    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     private record Pending(JournalStore.Entry entry, CompletableFuture<Boolean> written) {}
 
@@ -51,25 +46,10 @@ final class JournalWriter implements AutoCloseable {
             return;
         }
         try {
-            List<JournalStore.Entry> written = retryDuringOutage(
-                    () -> store.write(batch.stream().map(Pending::entry).toList()));
+            List<JournalStore.Entry> written = TaskStoreOutage.outlast(() -> store.write(batch.stream().map(Pending::entry).toList()), () -> false);
             batch.forEach(each -> each.written().complete(written.contains(each.entry())));
         } catch (RuntimeException | Error e) {
             batch.forEach(each -> each.written().completeExceptionally(e));
-        }
-    }
-
-    /** Repeats the call until the store responds or the thread is interrupted. */
-    static <T> T retryDuringOutage(Supplier<T> call) {
-        while (true) {
-            try {
-                return call.get();
-            } catch (StoreUnavailableException e) {
-                LockSupport.parkNanos(RETRY_DELAY.toNanos());
-                if (Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-            }
         }
     }
 

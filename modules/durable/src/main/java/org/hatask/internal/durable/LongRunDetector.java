@@ -42,8 +42,6 @@ public final class LongRunDetector {
     /** The end of the previous page; null if that was the last page. */
     private TaskQuery.@Nullable Position pageEnd;
 
-    /** The ids of the long runs that were found in the store. */
-    private List<String> longRunIds = List.of();
 
     /**
      * The oldest run of a task that takes unusually long.
@@ -79,7 +77,6 @@ public final class LongRunDetector {
                         run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
             });
         }
-        longRunIds = oldestLongRuns(runs, now).stream().map(LongRun::id).toList();
         longRuns = oldestLongRuns(runs, now);
     }
 
@@ -93,8 +90,8 @@ public final class LongRunDetector {
         List<TaskRecord> runs =
                 new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), pageEnd, TaskQuery.MAX)));
         pageEnd = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
-        if (!longRunIds.isEmpty()) {
-            runs.addAll(store.summaries(longRunIds));
+        if (!longRuns.isEmpty()) {
+            runs.addAll(store.summaries(longRuns.stream().map(LongRun::id).toList()));
             runs.removeIf(run -> run.state() != TaskState.RUNNING);
         }
         return runs;

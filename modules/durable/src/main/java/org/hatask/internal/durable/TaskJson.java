@@ -4,9 +4,7 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -38,8 +36,7 @@ public final class TaskJson {
                     JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
             .build();
 
-    private static final TypeReference<List<CompactAttempt>> ATTEMPTS = new TypeReference<>() {};
-    private static final TypeReference<TaskFailure> FAILURE = new TypeReference<>() {};
+    
 
     /** An attempt as a JSON array with times in milliseconds. A database logs the attempts with each write of a task. */
     @JsonFormat(shape = JsonFormat.Shape.ARRAY)
@@ -109,9 +106,7 @@ public final class TaskJson {
     /** Reads a list of attempts. Returns empty if the JSON is invalid. */
     public static Optional<List<TaskAttempt>> readAttempts(String json) {
         try {
-            return read(json, ATTEMPTS)
-                    .map(attempts ->
-                            attempts.stream().map(CompactAttempt::toAttempt).toList());
+            return read(json, CompactAttempt[].class).map(attempts -> Arrays.stream(attempts).map(CompactAttempt::toAttempt).toList());
         } catch (RuntimeException invalid) {
             return Optional.empty();
         }
@@ -123,18 +118,14 @@ public final class TaskJson {
 
     /** Reads a failure. Returns empty if the JSON is invalid. */
     public static Optional<TaskFailure> readFailure(String json) {
-        return read(json, FAILURE);
+        return read(json, TaskFailure.class);
     }
 
     /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
     public static String failureWithoutError(String prefix) {
-        return cutAt(prefix, ",\"error\":\"", "}");
-    }
-
-    /** Replaces the last field with {@code end}. The search cannot match inside a JSON string, because quotes are escaped there. */
-    private static String cutAt(String json, String lastField, String end) {
-        int start = json.indexOf(lastField);
-        return start < 0 ? json : json.substring(0, start) + end;
+        // The search cannot match inside a JSON string, because quotes are escaped there.
+int start = prefix.indexOf(",\"error\":\"");
+return start < 0 ? prefix : prefix.substring(0, start) + "}";
     }
 
     public static String toJson(Object value) {
@@ -147,14 +138,6 @@ public final class TaskJson {
 
     /** Reads a value of a class that is not generic. Returns empty if the JSON is invalid. */
     public static <T> Optional<T> read(String json, Class<T> type) {
-        return read(json, JSON.constructType(type));
-    }
-
-    private static <T> Optional<T> read(String json, TypeReference<T> type) {
-        return read(json, JSON.constructType(type));
-    }
-
-    private static <T> Optional<T> read(String json, JavaType type) {
         try {
             return Optional.ofNullable(JSON.readValue(json, type));
         } catch (IOException | RuntimeException e) {

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.batch;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
@@ -9,20 +8,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.hatask.BatchState;
 import org.hatask.HaException;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.TaskStoreOutage;
 import org.hatask.internal.durable.Transaction;
 import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.Children;
-import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
@@ -36,7 +33,6 @@ public final class BatchStaging implements Children {
 
     private static final int BUFFER_CHILDREN = 500;
     private static final int BUFFER_CHARACTERS = 250_000;
-    private static final Duration OUTAGE_PAUSE = Duration.ofMillis(200);
 
     private enum Phase {
         OPEN,
@@ -220,7 +216,7 @@ public final class BatchStaging implements Children {
     private void forEachPage(int fromIndex, Consumer<List<Member>> action) {
         for (int next = fromIndex; ; ) {
             int from = next;
-            List<Member> page = outlastOutage(() -> store.loadable(store.children(id, from, BatchSweeps.PAGE)));
+            List<Member> page = TaskStoreOutage.outlast(() -> store.loadable(store.children(id, from, BatchSweeps.PAGE)), isStopped);
             if (page.isEmpty()) {
                 return;
             }
@@ -290,7 +286,7 @@ public final class BatchStaging implements Children {
         }
         Optional<Batch> written = Optional.empty();
         while (written.isEmpty()) {
-            written = outlastOutage(() -> tryWrite(change));
+            written = TaskStoreOutage.outlast(() -> tryWrite(change), isStopped);
         }
         buffer.clear();
         bufferedCharacters = 0;
@@ -329,19 +325,5 @@ public final class BatchStaging implements Children {
         mayHaveWrittenBuffer = !written;
         isStored = true; // Also after a conflict, which shows that the batch exists.
         return written ? Optional.of(batch) : Optional.empty();
-    }
-
-    /** Repeats the operation during a store outage, until the attempt is stopped. */
-    private <T> T outlastOutage(Supplier<T> operation) {
-        while (true) {
-            try {
-                return operation.get();
-            } catch (StoreUnavailableException e) {
-                if (isStopped.getAsBoolean() || Thread.currentThread().isInterrupted()) {
-                    throw e;
-                }
-                LockSupport.parkNanos(OUTAGE_PAUSE.toNanos());
-            }
-        }
     }
 }

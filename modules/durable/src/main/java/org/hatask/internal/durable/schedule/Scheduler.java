@@ -250,8 +250,6 @@ final class Scheduler {
     }
 
     Map<String, TaskRecord> summaries(List<String> runIds) {
-        return runIds.isEmpty()
-                ? Map.of()
-                : tasks.summaries(runIds).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
+        return  tasks.summaries(runIds).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
     }
 }

@@ -41,8 +41,6 @@ final class ControlledClaim {
 
     private static final int MAX_LANES = 128;
 
-    /** The maximum number of tasks in a lane that a claim skips because they are locked, expired or reserved for other nodes. */
-    private static final int MAX_SKIPPED = 300;
 
     private final LaneTable laneTable;
     private final LaneTasks laneTasks;
@@ -283,7 +281,7 @@ final class ControlledClaim {
                             .filter(visit -> visit.locked.isEmpty() && visit.mayHaveMoreDueTasks())
                             .filter(visit -> !visit.isOrdered() && available(visit) > 0)
                             .toList(),
-                    depth + MAX_SKIPPED);
+                    depth + JdbcClaim.MAX_SKIPPED);
         }
 
         private int available(Visit visit) {
