@@ -21,7 +21,8 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The methods that do not access the stored data. */
     private static final Set<String> LOCAL_METHODS = Set.of(
-            "fits", "requireStorable",
+            "fits",
+            "requireStorable",
             "joinsTransaction",
             "close",
             "toString",

@@ -446,11 +446,11 @@ final class AttemptRunner {
                         ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt()))
                         : lost;
                 changeWriter.change(claimed, step).whenComplete((result, error) -> {
-if (result == WriteResult.WRITTEN) {
-FailureLog.logIfFailed(before, claimed.record(), null);
-} else if (error != null) {
-log.warn("The loss of task {} could not be stored. Another node recovers it", claimed, error);
-}
+                    if (result == WriteResult.WRITTEN) {
+                        FailureLog.logIfFailed(before, claimed.record(), null);
+                    } else if (error != null) {
+                        log.warn("The loss of task {} could not be stored. Another node recovers it", claimed, error);
+                    }
                 });
             }
         }

@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Holds this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
- * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only a {@link ChangeWriter} replaces the
- * record.
+ * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only the final change replaces the record.
  *
  * <p>A claim reserves a durable task in the store for this node. The <em>final change</em> is the write that ends the claim, by storing
  * an outcome or by releasing the task.

@@ -91,8 +91,7 @@ final class DurableRuntime {
                 this::announce,
                 newScheduler(1),
                 storeMonitor);
-        Predicate<TaskRecord> hasBatch = task -> task.batch() != null
-                || batches.startsBatch(task.task());
+        Predicate<TaskRecord> hasBatch = task -> task.batch() != null || batches.startsBatch(task.task());
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         Function<TaskStore, TaskChanges> changesIn = target ->
@@ -195,7 +194,7 @@ final class DurableRuntime {
 
     private void onResult(TaskRecord task) {
         batches.onChanged(task);
-results.notifyWaiters(task);
+        results.notifyWaiters(task);
         schedules.onChanged(task);
         worker.signalIfFinished(task);
     }

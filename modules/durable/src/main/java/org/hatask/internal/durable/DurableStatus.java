@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param outage the current outage of the task store; null while the store responds
  * @param paused the number of waiting tasks for each paused name that has any
- * @param unrunnable the waiting tasks that no node can execute; empty unless this node is the master
+ * @param unrunnable the waiting tasks that no node can execute
  * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
  * @param failures the unresolved failures, by task name
  * @param halted the halted keys of ordered tasks, by task name

@@ -39,8 +39,7 @@ public record HaltedKeys(String task, int count, List<HaltingTask> examples) {
             @Nullable Instant since) {
 
         static HaltingTask of(TaskRecord task) {
-            return new HaltingTask(
-                    task.id(), task.state(), task.flow().key(), task.lastError(), task.failedAt());
+            return new HaltingTask(task.id(), task.state(), task.flow().key(), task.lastError(), task.failedAt());
         }
     }
 

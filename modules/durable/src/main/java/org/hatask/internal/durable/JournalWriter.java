@@ -17,7 +17,6 @@ import org.hatask.internal.execute.DaemonThreads;
  */
 final class JournalWriter implements AutoCloseable {
 
-
     private record Pending(JournalStore.Entry entry, CompletableFuture<Boolean> written) {}
 
     private final JournalStore store;
@@ -46,7 +45,8 @@ final class JournalWriter implements AutoCloseable {
             return;
         }
         try {
-            List<JournalStore.Entry> written = TaskStoreOutage.outlast(() -> store.write(batch.stream().map(Pending::entry).toList()), () -> false);
+            List<JournalStore.Entry> written = TaskStoreOutage.outlast(
+                    () -> store.write(batch.stream().map(Pending::entry).toList()), () -> false);
             batch.forEach(each -> each.written().complete(written.contains(each.entry())));
         } catch (RuntimeException | Error e) {
             batch.forEach(each -> each.written().completeExceptionally(e));

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param overridden whether an operator has set a value
  * @param nodesDisagree whether a member declares other values, or has one of the tasks without this limit
  * @param running the number of claimed tasks
- * @param waiting the number of due tasks, which a store may stop counting at a cap
+ * @param waiting the number of due tasks, which the store stops counting at a cap
  * @param oldestDue the longest time for which a task has been due; null if no task is due
  */
 public record LimitStatus(

@@ -42,7 +42,6 @@ public final class LongRunDetector {
     /** The end of the previous page; null if that was the last page. */
     private TaskQuery.@Nullable Position pageEnd;
 
-
     /**
      * The oldest run of a task that takes unusually long.
      *
@@ -68,13 +67,11 @@ public final class LongRunDetector {
         Map<String, List<TaskRecord>> historyByName = new HashMap<>();
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
-                boolean isBelowMinimum =
-                        run.startedAt().plus(MIN_THRESHOLD).isAfter(now);
+                boolean isBelowMinimum = run.startedAt().plus(MIN_THRESHOLD).isAfter(now);
                 Duration expected = isBelowMinimum
                         ? threshold(task, List.of(), List.of())
                         : threshold(task, history(run, historyByName), earlierRuns.apply(run));
-                runs.add(new LongRun(
-                        run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
+                runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
             });
         }
         longRuns = oldestLongRuns(runs, now);

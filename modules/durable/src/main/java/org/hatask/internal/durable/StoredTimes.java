@@ -19,7 +19,7 @@ public final class StoredTimes {
     }
 
     public static Instant later(Instant one, @Nullable Instant other) {
- return other == null || one.isAfter(other) ? one : other;
+        return other == null || one.isAfter(other) ? one : other;
     }
 
     /**

@@ -36,8 +36,6 @@ public final class TaskJson {
                     JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
             .build();
 
-    
-
     /** An attempt as a JSON array with times in milliseconds. A database logs the attempts with each write of a task. */
     @JsonFormat(shape = JsonFormat.Shape.ARRAY)
     @JsonPropertyOrder({
@@ -106,7 +104,9 @@ public final class TaskJson {
     /** Reads a list of attempts. Returns empty if the JSON is invalid. */
     public static Optional<List<TaskAttempt>> readAttempts(String json) {
         try {
-            return read(json, CompactAttempt[].class).map(attempts -> Arrays.stream(attempts).map(CompactAttempt::toAttempt).toList());
+            return read(json, CompactAttempt[].class).map(attempts -> Arrays.stream(attempts)
+                    .map(CompactAttempt::toAttempt)
+                    .toList());
         } catch (RuntimeException invalid) {
             return Optional.empty();
         }
@@ -124,8 +124,8 @@ public final class TaskJson {
     /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
     public static String failureWithoutError(String prefix) {
         // The search cannot match inside a JSON string, because quotes are escaped there.
-int start = prefix.indexOf(",\"error\":\"");
-return start < 0 ? prefix : prefix.substring(0, start) + "}";
+        int start = prefix.indexOf(",\"error\":\"");
+        return start < 0 ? prefix : prefix.substring(0, start) + "}";
     }
 
     public static String toJson(Object value) {

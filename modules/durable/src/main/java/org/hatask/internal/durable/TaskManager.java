@@ -125,7 +125,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /**
-     * Records the shutdown in the running attempts. Claiming continues, because a running task may still submit another durable task
+     * Records the shutdown in this node's registration. Claiming continues, because a running task may still submit another durable task
      * and wait for it.
      */
     @Override

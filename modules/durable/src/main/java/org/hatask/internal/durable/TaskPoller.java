@@ -184,9 +184,8 @@ final class TaskPoller {
         List<TaskRecord> records = store.claim(request, pacer::retrySoon);
         lastClaimWasFull = records.size() == atMost;
         successfulClaims += records.isEmpty() ? 0 : 1;
-        List<ClaimedTask> claimed = records.stream()
-                .map(record -> toClaimed(record, request))
-                .toList();
+        List<ClaimedTask> claimed =
+                records.stream().map(record -> toClaimed(record, request)).toList();
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
         if (records.size() < atMost) {
@@ -265,9 +264,10 @@ final class TaskPoller {
     }
 
     private ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
-TaskDefinition task = registry.find(record.task()).orElseThrow();
-List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.names(), request.limits());
-return new ClaimedTask(request.holder().worker(), task, record, nanoTime.getAsLong(), request.rank(record), ofTask);
+        TaskDefinition task = registry.find(record.task()).orElseThrow();
+        List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.names(), request.limits());
+        return new ClaimedTask(
+                request.holder().worker(), task, record, nanoTime.getAsLong(), request.rank(record), ofTask);
     }
 
     /** Returns whether more tasks may be due than the last claim had capacity for. */

@@ -15,22 +15,22 @@ import org.hatask.spi.StoreUnavailableException;
  */
 public record TaskStoreOutage(Instant since, String problem) {
 
-private static final Duration RETRY_DELAY = Duration.ofMillis(200);
+    private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-/** Repeats the call until the store responds, the caller is stopped or the thread is interrupted. */
-public static <T> T outlast(Supplier<T> call, BooleanSupplier isStopped) {
-while (true) {
-try {
-return call.get();
-} catch (StoreUnavailableException e) {
-if (isStopped.getAsBoolean()) {
-throw e;
-}
-LockSupport.parkNanos(RETRY_DELAY.toNanos());
-if (Thread.currentThread().isInterrupted()) {
-throw e;
-}
-}
-}
-}
+    /** Repeats the call until the store responds, the caller is stopped or the thread is interrupted. */
+    public static <T> T outlast(Supplier<T> call, BooleanSupplier isStopped) {
+        while (true) {
+            try {
+                return call.get();
+            } catch (StoreUnavailableException e) {
+                if (isStopped.getAsBoolean()) {
+                    throw e;
+                }
+                LockSupport.parkNanos(RETRY_DELAY.toNanos());
+                if (Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+            }
+        }
+    }
 }

@@ -109,8 +109,7 @@ public final class Transitions {
      */
     public static TaskRecord markLost(TaskRecord task, Instant now, String reason, int deathsToPark) {
         requireState(task, TaskState.RUNNING);
-        boolean countsAsDeath =
-                !Objects.requireNonNull(task.lastAttempt()).excused();
+        boolean countsAsDeath = !Objects.requireNonNull(task.lastAttempt()).excused();
         return task.edit(draft -> {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
             draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);

@@ -8,7 +8,7 @@ import java.time.Duration;
  * @param lease how long a node keeps its claimed tasks without renewing its lease
  * @param concurrency how many tasks of one name run at the same time while no other name uses a slot; see
  *     {@link org.hatask.internal.execute.FairShares}
- * @param pollInterval how often the node polls for due tasks, in addition to notifications from the store
+ * @param pollInterval how often the node polls for due tasks, in addition to signals from other nodes
  * @param retention how long finished tasks are kept
  */
 public record WorkerSettings(Duration lease, int concurrency, Duration pollInterval, Duration retention) {}

@@ -1,5 +1,5 @@
 /**
- * Stores, claims and executes durable tasks and schedules, independently of the kind of task store.
+ * Stores, claims and executes durable tasks and schedules.
  *
  * <p>{@link org.hatask.internal.durable.TaskManager} is the entry point, and {@link org.hatask.internal.durable.Transitions} defines the
  * state machine of a stored task. {@code TaskWorker} executes tasks on this node, and {@code TaskSupervisor} recovers the tasks of lost

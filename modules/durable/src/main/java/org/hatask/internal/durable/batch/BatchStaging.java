@@ -216,7 +216,8 @@ public final class BatchStaging implements Children {
     private void forEachPage(int fromIndex, Consumer<List<Member>> action) {
         for (int next = fromIndex; ; ) {
             int from = next;
-            List<Member> page = TaskStoreOutage.outlast(() -> store.loadable(store.children(id, from, BatchSweeps.PAGE)), isStopped);
+            List<Member> page = TaskStoreOutage.outlast(
+                    () -> store.loadable(store.children(id, from, BatchSweeps.PAGE)), isStopped);
             if (page.isEmpty()) {
                 return;
             }

@@ -102,13 +102,16 @@ public record ClaimRequest(
     }
 
     /** Returns the rank of a due task. A higher rank starts first. */
-public int rank(TaskRecord task) {
-return isOverdue(task.dueAt()) ? Integer.MAX_VALUE : task.flow().priority();
-}
+    public int rank(TaskRecord task) {
+        return isOverdue(task.dueAt()) ? Integer.MAX_VALUE : task.flow().priority();
+    }
 
-/** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
-public Comparator<TaskRecord> order() {
-return Comparator.comparingInt(this::rank).reversed().thenComparing(TaskRecord::dueAt).thenComparing(TaskRecord::id);
+    /** Returns the order in which due tasks are claimed: overdue tasks first, then by priority, then by due time. */
+    public Comparator<TaskRecord> order() {
+        return Comparator.comparingInt(this::rank)
+                .reversed()
+                .thenComparing(TaskRecord::dueAt)
+                .thenComparing(TaskRecord::id);
     }
 
     /**
@@ -123,7 +126,7 @@ return Comparator.comparingInt(this::rank).reversed().thenComparing(TaskRecord::
         return inAdvance && !isRerun ? claimed.edit(draft -> draft.editLastAttempt(TaskAttempt::asExcused)) : claimed;
     }
 
-    /** Returns a new attempt of the worker, for a store that claims tasks without reading them first. */
+    /** Returns a new attempt of the worker, for a statement that claims tasks without reading them first. */
     public TaskAttempt newAttempt(Claimable wanted, Instant now) {
         return TaskAttempt.started(1, holder.nodeId(), wanted.epoch(), now, wanted.onNodeLoss());
     }

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record TaskCounts(
         Map<String, Map<TaskState, Long>> byTask, Map<String, Duration> oldestDueByTask, long unreadable) {
 
-    /** The count at which a store may stop counting the tasks of one name and state. This value means "at least this many". */
+    /** The count at which the store stops counting the tasks of one name and state. This value means "at least this many". */
     public static final int CAP = 10_000;
 
     /** Formats a count for a message, with a plus sign if it may have stopped at the cap. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param task the task name, or null for all names
  * @param states the states, or empty for all states
  * @param key a {@linkplain TaskFlow#key task key} or an idempotency key, of at most {@value #MAX_KEY} characters; null for all tasks. If
- *     several tasks have had one idempotency key, a store need only find the task that owns the key
+ *     several tasks have had one idempotency key, the store finds only the task that owns the key
  * @param after the position of the last task on the previous page, or null for the first page
  * @param atMost the page size, 1 to {@value #MAX}
  */

@@ -184,10 +184,10 @@ public record TaskRecord(
     }
 
     public boolean isWaiting() {
-return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
-}
+        return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
+    }
 
-/** Returns whether the task waits, has reached its due time and has not expired. */
+    /** Returns whether the task waits, has reached its due time and has not expired. */
     public boolean isDue(Instant now) {
         return isWaiting() && !dueAt.isAfter(now) && !isOutdated(now);
     }
@@ -200,9 +200,7 @@ return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
     /** Returns whether the task waits and its time to live is over. */
     public boolean isOutdated(Instant now) {
         Instant latestStart = latestStart();
-        return isWaiting()
-                && latestStart != null
-                && !now.isBefore(latestStart);
+        return isWaiting() && latestStart != null && !now.isBefore(latestStart);
     }
 
     /**
@@ -295,28 +293,34 @@ return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
     }
 
     /** Returns when the last attempt started, or the submission time if there is no attempt yet. */
-public Instant startedAt() {
-TaskAttempt last = lastAttempt();
-return last == null ? submittedAt : last.startedAt();
-}
+    public Instant startedAt() {
+        TaskAttempt last = lastAttempt();
+        return last == null ? submittedAt : last.startedAt();
+    }
 
-/** Returns the planned time if a schedule has submitted the task. */
-public Optional<Instant> scheduledTime() {
-return Optional.ofNullable(schedule).map(ScheduledRun::scheduledFor);
-}
+    /** Returns the planned time if a schedule has submitted the task. */
+    public Optional<Instant> scheduledTime() {
+        return Optional.ofNullable(schedule).map(ScheduledRun::scheduledFor);
+    }
 
-/** Returns whether the task starts again if its last attempt is interrupted or lost. */
-public boolean rerunsOnNodeLoss() {
-TaskAttempt last = lastAttempt();
-return last != null && last.onNodeLoss() == NodeLoss.RERUN;
-}
+    /** Returns whether the task starts again if its last attempt is interrupted or lost. */
+    public boolean rerunsOnNodeLoss() {
+        TaskAttempt last = lastAttempt();
+        return last != null && last.onNodeLoss() == NodeLoss.RERUN;
+    }
 
-/** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */
-public @Nullable String lastError() {
-return failure != null ? failure.message() : attempts.stream().map(TaskAttempt::error).filter(Objects::nonNull).reduce((earlier, later) -> later).orElse(null);
-}
+    /** Returns the message of the failure or, after a retry, of the last attempt that has one; null if there is none. */
+    public @Nullable String lastError() {
+        return failure != null
+                ? failure.message()
+                : attempts.stream()
+                        .map(TaskAttempt::error)
+                        .filter(Objects::nonNull)
+                        .reduce((earlier, later) -> later)
+                        .orElse(null);
+    }
 
-public @Nullable TaskAttempt lastAttempt() {
+    public @Nullable TaskAttempt lastAttempt() {
         return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
     }
 

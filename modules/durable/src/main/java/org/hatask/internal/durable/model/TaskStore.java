@@ -44,15 +44,15 @@ public interface TaskStore extends AutoCloseable {
     /** Returns whether the record is within the store's size limit for one task. Must not block. */
     boolean fits(TaskRecord record);
 
-/** Throws if {@link #submit} would reject a value of the task. Does not access the database. */
-void requireStorable(TaskRecord task);
+    /** Throws if {@link #submit} would reject a value of the task. Does not access the database. */
+    void requireStorable(TaskRecord task);
 
     /**
      * Stores new tasks. A task whose name and idempotency key are already stored is not stored again.
      *
      * @param tasks records with new ids
      * @return the stored record of each task, in the same order; for a known idempotency key, the earlier record
-     * @throws org.hatask.TaskStoreException if a task is too large, which the message names, or the store is full; no task is stored
+     * @throws org.hatask.TaskStoreException if a task is too large, which the message names; no task is stored
      */
     List<TaskRecord> submit(List<TaskRecord> tasks);
 
@@ -223,12 +223,12 @@ void requireStorable(TaskRecord task);
     /** Returns the paused task names. */
     Set<String> paused();
 
-    /** Counts the stored tasks by name and state. A store may stop each count at {@link TaskCounts#CAP}. */
+    /** Counts the stored tasks by name and state. Each count stops at {@link TaskCounts#CAP}. */
     TaskCounts counts();
 
     /**
      * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and signature and in any order. The engine calls this every
-     * few seconds. A store may stop each count at {@link TaskCounts#CAP}.
+     * few seconds. Each count stops at {@link TaskCounts#CAP}.
      */
     List<WaitingTasks> waiting();
 

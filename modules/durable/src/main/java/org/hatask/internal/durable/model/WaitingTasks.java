@@ -10,9 +10,8 @@ import org.hatask.internal.text.OneLine;
  *
  * @param task the name of the tasks
  * @param signature the signature of the method at the submission
- * @param count the number of tasks that are PENDING or in RETRY_WAIT, even if paused or not due; at least 1. A store
- *     may stop counting at {@link TaskCounts#CAP}
- * @param due how many of the waiting tasks have reached their due time. A store may stop counting at {@link TaskCounts#CAP}
+ * @param count the number of tasks that are PENDING or in RETRY_WAIT, even if paused or not due; at least 1. Counting stops at {@link TaskCounts#CAP}
+ * @param due how many of the waiting tasks have reached their due time. Counting stops at {@link TaskCounts#CAP}
  */
 public record WaitingTasks(String task, String signature, long count, long due) {
 

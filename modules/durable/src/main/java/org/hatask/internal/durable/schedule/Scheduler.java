@@ -250,6 +250,6 @@ final class Scheduler {
     }
 
     Map<String, TaskRecord> summaries(List<String> runIds) {
-        return  tasks.summaries(runIds).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
+        return tasks.summaries(runIds).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
     }
 }

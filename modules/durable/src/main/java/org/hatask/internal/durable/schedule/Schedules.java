@@ -112,7 +112,7 @@ public final class Schedules {
         Schedule.Key key =
                 new Schedule.Key(task.mostCommonName(node.cluster().view().members()), id);
         RunTemplate template = RunTemplate.of(registry, task, call.arguments(), call.taskKey());
-        tasks.requireStorable( template.toTask("", key, now, now, ""));
+        tasks.requireStorable(template.toTask("", key, now, now, ""));
         return Schedule.create(key, now, Timetable.create(List.of(timing), now, null), task.misfire(), template);
     }
 

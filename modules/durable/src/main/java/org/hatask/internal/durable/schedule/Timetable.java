@@ -159,7 +159,8 @@ public record Timetable(
         boolean nextIsFormer = former != null && former.hasTimesLeft();
         if (keepsNext || nextIsFormer) {
             List<Timing> timingsOfNext = former != null && nextIsFormer ? former.timings() : timings;
-            return new Timetable(wanted, zone, next, new FormerTimings(timingsOfNext, next, StoredTimes.later(next, now)));
+            return new Timetable(
+                    wanted, zone, next, new FormerTimings(timingsOfNext, next, StoredTimes.later(next, now)));
         }
         FormerTimings replaced = former == null ? new FormerTimings(timings, next, now) : former;
         return new Timetable(wanted, zone, nextTime(wanted, now, now, now), replaced);

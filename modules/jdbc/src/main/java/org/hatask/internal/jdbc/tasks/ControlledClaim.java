@@ -41,7 +41,6 @@ final class ControlledClaim {
 
     private static final int MAX_LANES = 128;
 
-
     private final LaneTable laneTable;
     private final LaneTasks laneTasks;
     private final ClaimRequest request;

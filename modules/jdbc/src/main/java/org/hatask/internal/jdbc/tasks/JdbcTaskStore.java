@@ -217,7 +217,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public boolean fits(TaskRecord task) {
-        return task.arguments().length() <= maxPayload && (task.result() == null || task.result().length() <= maxPayload);
+        return task.arguments().length() <= maxPayload
+                && (task.result() == null || task.result().length() <= maxPayload);
     }
 
     @Override
@@ -259,14 +260,19 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
-public void requireStorable(TaskRecord task) {
-if (!fits(task)) {
-throw new TaskStoreException("The arguments of task " + task.task() + " are too large: " + task.arguments().length() + " characters of JSON, at most " + maxPayload + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.", null);
-}
-            if (task.key() != null && task.key().indexOf('\0') >= 0) {
-                throw new TaskStoreException(
-                        "The idempotency key of task " + task.task()
-                                + " contains the character NUL, which databases cannot store. Use another key.", null);
+    public void requireStorable(TaskRecord task) {
+        if (!fits(task)) {
+            throw new TaskStoreException(
+                    "The arguments of task " + task.task() + " are too large: "
+                            + task.arguments().length() + " characters of JSON, at most " + maxPayload
+                            + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
+                    null);
+        }
+        if (task.key() != null && task.key().indexOf('\0') >= 0) {
+            throw new TaskStoreException(
+                    "The idempotency key of task " + task.task()
+                            + " contains the character NUL, which databases cannot store. Use another key.",
+                    null);
         }
     }
 
@@ -534,7 +540,8 @@ throw new TaskStoreException("The arguments of task " + task.task() + " are too 
 
     @Override
     public Set<String> paused() {
-        return new TreeSet<>(connections.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> OneLine.of(row.getString(1))));
+        return new TreeSet<>(
+                connections.query(TaskQueries.SELECT_PAUSED_NAMES, Map.of(), row -> OneLine.of(row.getString(1))));
     }
 
     @Override

@@ -76,9 +76,9 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                         entries.stream().filter(entry -> entry.kind() == kind).toList())) {
                     // Progress takes no lock, so that it never waits for the commit of its task.
                     String query = kind == Kind.CHECKPOINT ? LOCK_CLAIMS : CLAIMS;
-List<TaskRecord> tasks = part.stream().map(Entry::task).toList();
-Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
-part.stream().filter(entry -> isHeld.test(entry.task())).forEach(held::add);
+                    List<TaskRecord> tasks = part.stream().map(Entry::task).toList();
+                    Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
+                    part.stream().filter(entry -> isHeld.test(entry.task())).forEach(held::add);
                 }
                 save(session, kind, held);
             }

@@ -94,16 +94,13 @@ final class TaskInsertion {
                 newTasks.add(task);
             }
         }
-        insert(
-                session,
-                newTasks,
-                encryptedColumns);
+        insert(session, newTasks, encryptedColumns);
         return stored;
     }
 
     /** Inserts the rows and the signals of tasks that have no idempotency key, or already own theirs. */
-static void insert(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted) throws SQLException {
-Map<String, Long> positions = LaneSignals.writeWithPositions(session, tasks, encrypted);
+    static void insert(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted) throws SQLException {
+        Map<String, Long> positions = LaneSignals.writeWithPositions(session, tasks, encrypted);
         Function<TaskRecord, Map<String, ?>> values = task -> {
             Map<String, Object> row = Column.values(Column.ALL, task, encrypted);
             row.put(Column.POSITION, SqlSession.nullable(positions.get(task.id()), Types.BIGINT));

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * serializes the replacements of a key. The lock on the row of a waiting owner makes claims skip the owner until the
  * commit.
  *
- * <p>A transaction of the application must never keep a lock on a claimed task, because the worker writes the results
- * of many tasks in one batch. A condition on the state is not enough: all databases may keep the lock on a row that
+ * <p>A transaction of the application must never keep a lock on a claimed task, because the worker could not store its
+ * outcome meanwhile. A condition on the state is not enough: all databases may keep the lock on a row that
  * no longer matches.
  *
  * @param lockedByApplication the ids of the tasks that the application's transaction has locked in earlier
@@ -153,7 +153,7 @@ record TaskReplacement(
         List<TaskRecord> locked = new TaskRows(session, connections.encryptedColumns())
                 .select(sql, Map.of("id", id))
                 .tasks();
-        // A task in the history is finished. If an operator has just retried the task, the next attempt locks it.
+        // A task in the history is finished.
         return locked.isEmpty()
                 ? find(session, id).filter(found -> found.state().isFinal())
                 : Optional.of(locked.get(0));

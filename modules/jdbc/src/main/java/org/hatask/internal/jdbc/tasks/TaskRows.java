@@ -83,9 +83,8 @@ final class TaskRows {
     TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
         int corruptBefore = corrupt.size();
         session.query(sql, parameters, row -> add(row, false));
-        // A summary selects only the start of long columns, so an intact row can look corrupt. Such rows are removed
-        // from
-        // the corrupt rows (through the sublist view) and read again in full.
+        // A summary selects only the start of long columns, so an intact row can look corrupt. Such rows are
+        // removed from the corrupt rows (through the sublist view) and read again in full.
         List<CorruptRow> possiblyCorrupt = corrupt.subList(corruptBefore, corrupt.size());
         List<String> ids = possiblyCorrupt.stream().map(CorruptRow::id).toList();
         possiblyCorrupt.clear();
@@ -149,8 +148,7 @@ final class TaskRows {
         if (claimNo < 0 || claimNo > MAX_COUNTER) {
             throw new IllegalArgumentException("its claim number is out of range");
         }
-        TaskState state =
-                TaskState.valueOf(row.getString("state"));
+        TaskState state = TaskState.valueOf(row.getString("state"));
         // Only a success writes a result, also for a void method. So the encrypted result proves the state.
         if (row.getString(EncryptedColumns.KEY_ID) != null
                 && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {

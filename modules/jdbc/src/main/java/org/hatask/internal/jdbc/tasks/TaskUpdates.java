@@ -102,21 +102,23 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     private Set<String> succeedInOneStatement(SqlSession session, List<TaskRecord> tasks) throws SQLException {
-Map<String, Object> arrays = Column.arrays(SUCCESS_COLUMNS, tasks, connections.encryptedColumns());
-return Set.copyOf(session.query(SUCCEED_IN_POSTGRESQL, arrays, row -> row.getString("id")));
-}
+        Map<String, Object> arrays = Column.arrays(SUCCESS_COLUMNS, tasks, connections.encryptedColumns());
+        return Set.copyOf(session.query(SUCCEED_IN_POSTGRESQL, arrays, row -> row.getString("id")));
+    }
 
-private Set<String> succeedInSeveralStatements(SqlSession session, List<TaskRecord> tasks) throws SQLException {
-Predicate<TaskRecord> isHeld = readClaims(session, LOCK_CLAIMS, tasks);
-List<TaskRecord> held = tasks.stream().filter(isHeld).toList();
-moveToHistory(session, held);
-return Set.copyOf(ids(held));
-}
+    private Set<String> succeedInSeveralStatements(SqlSession session, List<TaskRecord> tasks) throws SQLException {
+        Predicate<TaskRecord> isHeld = readClaims(session, LOCK_CLAIMS, tasks);
+        List<TaskRecord> held = tasks.stream().filter(isHeld).toList();
+        moveToHistory(session, held);
+        return Set.copyOf(ids(held));
+    }
 
-/** Runs a query for the claims of the tasks. The result tests whether the query has found the claim of a task. */
-static Predicate<TaskRecord> readClaims(SqlSession session, String query, List<TaskRecord> tasks) throws SQLException {
-Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(query, Map.of("ids", ids(tasks)), row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
-return task -> claims.contains(Map.entry(task.id(), task.claimNo()));
+    /** Runs a query for the claims of the tasks. The result tests whether the query has found the claim of a task. */
+    static Predicate<TaskRecord> readClaims(SqlSession session, String query, List<TaskRecord> tasks)
+            throws SQLException {
+        Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(
+                query, Map.of("ids", ids(tasks)), row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
+        return task -> claims.contains(Map.entry(task.id(), task.claimNo()));
     }
 
     /** Implements {@link TaskStore#change(Collection, UnaryOperator, Function)}. */

@@ -490,8 +490,7 @@ class SchedulesTest {
 
         List<Long> seconds = new ArrayList<>();
         while (!only("each").dueAt().isAfter(database.now)) {
-            seconds.add(Duration.between(
-                            start, current("each").scheduledTime().orElseThrow())
+            seconds.add(Duration.between(start, current("each").scheduledTime().orElseThrow())
                     .toSeconds());
             run("each", Duration.ZERO);
         }
