@@ -6,6 +6,7 @@ import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.times;
 import static org.mockito.Mockito.verify;
 
+import java.sql.Connection;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -303,7 +304,7 @@ class TaskSupervisorTest {
         store.submit(List.of(TaskRecord.submitted(
                 "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
         clock.ahead = Duration.ofMillis(10);
-        stores.lock("t2");
+        Connection lock = stores.lock("t2");
         TaskSupervisor other = new TaskSupervisor(
                 store,
                 EngineInternals.writer(store),
@@ -316,6 +317,7 @@ class TaskSupervisorTest {
 
         other.supervise();
         new Housekeeper(store, EngineInternals.writer(store), lease, RETENTION, System::nanoTime).runRound();
+        lock.close();
 
         assertThat(List.of(task("t1").state(), task("t3").state())).containsOnly(TaskState.PENDING);
         assertThat(task("t2").state()).isEqualTo(TaskState.RUNNING);
