@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.internal.jdbc.Database;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Transitions;
@@ -190,7 +191,18 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                 });
     }
 
-    static void delete(SqlSession session, Collection<String> ids) throws SQLException {
+    /** Deletes the entries of a locked task in a transaction that may belong to the application. */
+    static void clear(SqlSession session, String id) throws SQLException {
+        if (session.database() == Database.MYSQL) {
+            // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would wait.
+            Map<String, ?> empty = Map.of("id", id, "content", "", "children", 0, "encryption_key", "");
+            session.update(SAVE_CHECKPOINT, empty);
+            session.update(SAVE_PROGRESS, empty);
+        }
+        delete(session, List.of(id));
+    }
+
+    private static void delete(SqlSession session, Collection<String> ids) throws SQLException {
         for (String table : TABLES) {
             session.batch("DELETE FROM " + table + " WHERE id = :id", ids, id -> Map.of("id", id));
         }

@@ -85,7 +85,7 @@ record TaskReplacement(
     /** The task keeps its position in the order of its key. With another key, it becomes the last task of that key. */
     private TaskRecord overwrite(SqlSession session, TaskRecord owner, TaskRecord next) throws SQLException {
         if (owner.attempt() > 0) {
-            JournalTables.delete(session, List.of(owner.id()));
+            JournalTables.clear(session, owner.id());
         }
         Map<String, Object> values = connections.values(Column.ALL, next);
         if (Lane.hasKey(owner.flow()) == Lane.hasKey(next.flow())

@@ -32,6 +32,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
@@ -561,6 +563,26 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             inOtherThread(() -> change(Transitions.markSucceeded(running, newest.now(), "1")));
         });
         assertThat(pending(newest)).extracting(TaskRecord::arguments).containsExactly("2");
+    }
+
+    @Test
+    void replacingATaskAfterAnAttemptDoesNotBlockTheCheckpointsOfOtherTasks() {
+        register("w.1");
+        replaceWaiting("k", "1");
+        TaskRecord first = newest.claim(request("w.1", ALL, 1)).get(0);
+        replaceWaiting("other", "1");
+        TaskRecord other = newest.claim(request("w.1", ALL, 1)).get(0);
+        change(Transitions.markInterrupted(first, newest.now(), "Stopped."));
+        List<JournalStore.Entry> entries = Stream.of(JournalStore.Kind.values())
+                .map(kind -> new JournalStore.Entry(other, kind, "1", 0))
+                .toList();
+
+        transaction.setIsolationLevel(Connection.TRANSACTION_REPEATABLE_READ);
+        transaction.executeWithoutResult(status -> {
+            replaceWaiting("k", "2");
+
+            assertThat(inOtherThread(() -> newest.journal().write(entries))).isEqualTo(entries);
+        });
     }
 
     @Test
