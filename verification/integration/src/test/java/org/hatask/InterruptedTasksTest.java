@@ -360,7 +360,8 @@ class InterruptedTasksTest {
             nodes.cut(node);
             nodeOfStart(start + 1, "cut");
             nodes.resume(node);
-            await().until(() -> record(id).nodeDeaths() == 0);
+            // One death may stay counted while the task runs.
+            await().until(() -> record(id).nodeDeaths() <= 1);
         }
         gate("cut").countDown();
 

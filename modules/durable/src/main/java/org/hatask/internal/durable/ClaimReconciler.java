@@ -74,22 +74,27 @@ record ClaimReconciler(
      * Reverts the node death that a {@link TaskSupervisor} counted for the task while this node was only paused or disconnected. Too
      * many such deaths would park the task.
      *
-     * @return false if the record is locked or has changed meanwhile, so that the next round must try again
+     * @return false if the next round must try again
      */
     private boolean excuse(ClaimedTask claimed) {
-        for (TaskRecord record : store.find(List.of(claimed.record().id()))) {
+        for (TaskRecord record : store.summaries(List.of(claimed.record().id()))) {
             UnaryOperator<TaskRecord> excuse =
                     stored -> Transitions.excuseAttempt(stored, claimed.record().attempt());
             if (excuse.apply(record).nodeDeaths() < record.nodeDeaths()) {
                 if (record.state() == TaskState.PARKED) {
                     return writer.restart().apply(record.id(), excuse).isPresent();
                 }
-                UnaryOperator<TaskRecord> unlessParked =
-                        stored -> stored.state() == TaskState.PARKED ? stored : excuse.apply(stored);
-                return !writer.change(List.of(record.id()), unlessParked).isEmpty();
+                UnaryOperator<TaskRecord> rule =
+                        stored -> stored.state() == TaskState.PARKED || canWait(stored) ? stored : excuse.apply(stored);
+                return !canWait(record) && !writer.change(List.of(record.id()), rule).isEmpty();
             }
         }
         return true;
+    }
+
+    /** A change of a running task fails its transaction at REPEATABLE READ. So the change waits, unless one more death would park the task. */
+    private static boolean canWait(TaskRecord task) {
+        return task.state() == TaskState.RUNNING && task.nodeDeaths() < TaskSupervisor.DEATHS_TO_PARK - 1;
     }
 
     /**
