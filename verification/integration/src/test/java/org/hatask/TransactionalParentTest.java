@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.BatchesTest.eventually;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -69,6 +71,16 @@ class TransactionalParentTest {
             new TransactionTemplate(new DataSourceTransactionManager(database)).executeWithoutResult(status -> queue());
         }
 
+        @HaTask(name = "replaced", delivery = Delivery.DURABLE, then = "close")
+        public void replaced() {
+            if (!committed.isDone()) {
+                // On another thread, the submission is not a child.
+                CompletableFuture.runAsync(() -> submitReplacing(tasks.getObject()), work -> new Thread(work).start())
+                        .join();
+            }
+            repeated();
+        }
+
         private void queue() {
             JdbcTemplate jdbc = new JdbcTemplate(database);
             jdbc.queryForList("SELECT id FROM orders WHERE NOT queued ORDER BY id", Integer.class)
@@ -89,19 +101,43 @@ class TransactionalParentTest {
     @ParameterizedTest
     @ValueSource(strings = {"annotated", "repeated"})
     void theChildrenRunAlthoughTheNodeDiesJustAfterTheCommit(String parent, HaTestCluster cluster) {
+        killAfterCommit(cluster, tasks -> tasks.submit(parent).id());
+
+        eventually(() -> !BatchJobs.CLOSED.isEmpty());
+        assertThat(BatchJobs.CLOSED.get(0).results()).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+        assertThat(BatchJobs.CLOSED.get(0).batch().total()).isEqualTo(10);
+    }
+
+    @Test
+    void theChildrenRunAlthoughASuccessorReplacesTheParent(HaTestCluster cluster) {
+        String id = killAfterCommit(cluster, TransactionalParentTest::submitReplacing);
+
+        HaTasks tasks = cluster.node("n2").bean(HaTasks.class);
+        eventually(() -> tasks.findBatch(id)
+                .filter(batch -> batch.succeeded() + batch.cancelled() == 10)
+                .isPresent());
+        assertThat(tasks.findBatch(id).orElseThrow().succeeded()).isEqualTo(10);
+    }
+
+    private static String submitReplacing(HaTasks tasks) {
+        return tasks.prepare("replaced")
+                .idempotencyKey("orders")
+                .replaceWaiting()
+                .submit()
+                .id();
+    }
+
+    private static String killAfterCommit(HaTestCluster cluster, Function<HaTasks, String> submit) {
         BatchJobs.reset();
         committed = new CompletableFuture<>();
         new JdbcTemplate(cluster.node("n1").bean(DataSource.class))
                 .execute("CREATE TABLE orders AS SELECT x AS id, FALSE AS queued FROM SYSTEM_RANGE(1, 10)");
         HaNode lost = cluster.node("n1").bean(HaCluster.class).self();
 
-        cluster.node("n1").bean(HaTasks.class).submit(parent);
+        String id = submit.apply(cluster.node("n1").bean(HaTasks.class));
         eventually(committed::isDone);
         cluster.kill("n1");
         StoreInternals.endLease(cluster.add("n2").context(), lost);
-
-        eventually(() -> !BatchJobs.CLOSED.isEmpty());
-        assertThat(BatchJobs.CLOSED.get(0).results()).containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
-        assertThat(BatchJobs.CLOSED.get(0).batch().total()).isEqualTo(10);
+        return id;
     }
 }

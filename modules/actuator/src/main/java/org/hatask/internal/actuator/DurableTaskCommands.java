@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
+import org.hatask.TaskState;
 import org.hatask.internal.actuator.StoreRequests.Message;
 import org.hatask.internal.actuator.StoreRequests.RequestException;
 import org.hatask.internal.durable.BulkChange;
@@ -132,7 +133,7 @@ final class DurableTaskCommands {
                                         : "only a FAILED or PARKED task can be retried.")));
         log.info("Durable task {}: {} requested by {}", changed, verb, sanitize(by));
         return new TaskResponse(
-                changed.cancelRequested()
+                changed.state() == TaskState.RUNNING
                         ? "The attempt on node " + changed.view().node() + " was asked to stop."
                         : "The task is now " + changed.state() + ".",
                 DurableTaskInfo.of(changed, manager));

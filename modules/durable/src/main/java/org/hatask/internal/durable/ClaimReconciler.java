@@ -86,7 +86,8 @@ record ClaimReconciler(
                 }
                 UnaryOperator<TaskRecord> rule =
                         stored -> stored.state() == TaskState.PARKED || canWait(stored) ? stored : excuse.apply(stored);
-                return !canWait(record) && !writer.change(List.of(record.id()), rule).isEmpty();
+                return !canWait(record)
+                        && !writer.change(List.of(record.id()), rule).isEmpty();
             }
         }
         return true;

@@ -35,7 +35,8 @@ record Successors(TaskStore store) {
         String id = task.flow().predecessor();
         if (id != null) {
             store.change(
-                    List.of(id), earlier -> earlier.isWaiting() ? Transitions.cancel(earlier, store.now()) : earlier);
+                    List.of(id),
+                    earlier -> earlier.isWaiting() ? Transitions.supersede(earlier, store.now()) : earlier);
         }
     }
 }

@@ -192,12 +192,17 @@ public final class Transitions {
             throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
         }
         return task.edit(draft -> {
-            if (task.state() == TaskState.RUNNING) {
-                draft.cancelRequested = true;
-            } else {
+            draft.cancelRequested = true;
+            if (task.state() != TaskState.RUNNING) {
                 draft.endClaim(TaskState.CANCELLED, now);
             }
         });
+    }
+
+    /** Cancels a task that newer work replaces. No user has requested this, so the committed children of the task still run. */
+    public static TaskRecord supersede(TaskRecord task, Instant now) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT, TaskState.PARKED);
+        return task.edit(draft -> draft.endClaim(TaskState.CANCELLED, now));
     }
 
     /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@link Housekeeper}. */

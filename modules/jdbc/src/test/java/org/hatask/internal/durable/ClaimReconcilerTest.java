@@ -3,13 +3,13 @@ package org.hatask.internal.durable;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.verify;
 import static org.mockito.Mockito.when;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import static org.mockito.Mockito.verify;
-import static org.mockito.Mockito.never;
 import org.hatask.NodeLoss;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -62,7 +62,8 @@ class ClaimReconcilerTest {
         when(unrecorded.record()).thenReturn(frozen);
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
-        ClaimReconciler reconciler = new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock());
+        ClaimReconciler reconciler =
+                new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock());
 
         TaskRecord rerun = store.change("d1", takeOver).orElseThrow().after();
         reconciler.reconcile();

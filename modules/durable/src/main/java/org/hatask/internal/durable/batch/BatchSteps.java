@@ -166,7 +166,9 @@ record BatchSteps(
             boolean hasStaged = parent.state() == state && parent.attempt() == batch.parent.attempt();
             return hasStaged ? BatchState.RELEASING : BatchState.ABANDONED;
         }
-        if (state == TaskState.CANCELLED && store.hasCommittedChildren(batch.id)) {
+        if (state == TaskState.CANCELLED
+                && store.hasCommittedChildren(batch.id)
+                && BatchSweeps.load(tasks, List.of(batch.id)).get(0).cancelRequested()) {
             log.warn(
                     "The parent of batch {} was cancelled after it had committed children. They are cancelled too. Submit them again if their work is needed",
                     batch);

@@ -101,7 +101,7 @@ public final class Batches {
     /** Returns the change that skips a member of a cancelled batch, or postpones a run during the batch of the previous run; else null. */
     public @Nullable UnaryOperator<TaskRecord> replacementStep(TaskRecord task) {
         if (task.batch() != null && cancelling.contains(task.batch().batchId())) {
-            return record -> Transitions.skipRun(record, tasks.now());
+            return record -> Transitions.skipRun(Transitions.cancel(record, tasks.now()), tasks.now());
         }
         ScheduledRun run = task.schedule();
         boolean waits = run != null

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
  * @param claimNo the number of the last claim, or 0 before the first. Each claim raises the number
  * @param lease the worker that has claimed the task; null unless the task is RUNNING
- * @param cancelRequested whether the running attempt is to be cancelled
+ * @param cancelRequested whether the cancellation of the task was requested; a running attempt must then stop
  * @param attempts the attempts, oldest first. Only the first attempt and the newest ones are kept, at most {@value
  *     #MAX_ATTEMPTS_KEPT} in total
  * @param progress the progress text at the end of the latest attempt, or null

@@ -133,7 +133,7 @@ final class Scheduler {
             store.update(
                     List.of(schedule.withRun(null)),
                     List.of(),
-                    List.of(new TaskChange(run, Transitions.cancel(run, tasks.now()))));
+                    List.of(new TaskChange(run, Transitions.supersede(run, tasks.now()))));
         } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
             return false;
         } else if (run != null) {
@@ -182,7 +182,7 @@ final class Scheduler {
             return failed;
         }
         return failed.state() == TaskState.PARKED
-                ? Transitions.cancel(failed, tasks.now())
+                ? Transitions.supersede(failed, tasks.now())
                 : Transitions.dismissFailure(failed);
     }
 

@@ -17,12 +17,12 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.jdbc.Database;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -194,7 +194,8 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
     /** Deletes the entries of a locked task in a transaction that may belong to the application. */
     static void clear(SqlSession session, String id) throws SQLException {
         if (session.database() == Database.MYSQL) {
-            // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would wait.
+            // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would
+            // wait.
             Map<String, ?> empty = Map.of("id", id, "content", "", "children", 0, "encryption_key", "");
             session.update(SAVE_CHECKPOINT, empty);
             session.update(SAVE_PROGRESS, empty);
