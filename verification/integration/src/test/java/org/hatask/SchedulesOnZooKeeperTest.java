@@ -15,7 +15,7 @@ import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.coordination.Store;
-import org.hatask.internal.durable.KeyHash;
+import org.hatask.internal.durable.model.KeyHash;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

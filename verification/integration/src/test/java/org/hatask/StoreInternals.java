@@ -24,7 +24,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 final class StoreInternals {
 
     /** The logger that reports tasks that no node can execute. */
-    static final String BACKLOG_LOGGER = "org.hatask.internal.durable.BacklogMonitor";
+    static final String BACKLOG_LOGGER = "org.hatask.internal.durable.admin.BacklogMonitor";
 
     private StoreInternals() {}
 

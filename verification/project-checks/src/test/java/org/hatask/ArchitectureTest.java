@@ -1,7 +1,10 @@
 package org.hatask;
 
+import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -78,22 +81,29 @@ class ArchitectureTest {
                     "coordination..",
                     "lifecycle",
                     "durable",
+                    "durable.worker",
                     "durable.schedule",
                     "jdbc.coordination",
                     "zookeeper",
                     "autoconfigure"),
             INTERNAL + "coordination..");
 
-    /** Only the classes that assemble the engine know the schedules. To the worker, a run is an ordinary task. */
+    /** The one exception is that the task store hands out the stores of batches and schedules, which share its connections. */
     @ArchTest
-    static final ArchRule theWorkerDoesNotUseSchedules = noClasses()
+    static final ArchRule packagesOfDurableTasksHaveNoCycles = slices().matching(INTERNAL + "(**)")
+            .should()
+            .beFreeOfCycles()
+            .ignoreDependency(resideOutsideOfPackage(INTERNAL + "durable.."), alwaysTrue())
+            .ignoreDependency(simpleName("TaskStore"), simpleName("BatchStore").or(simpleName("ScheduleStore")));
+
+    /** To the worker, a child of a batch and a run of a schedule are ordinary tasks. */
+    @ArchTest
+    static final ArchRule theWorkerDoesNotUseBatchesOrSchedules = noClasses()
             .that()
-            .resideInAPackage(INTERNAL + "durable")
-            .and()
-            .haveNameNotMatching(".*\\.(TaskManager|DurableRuntime)")
+            .resideInAPackage(INTERNAL + "durable.worker")
             .should()
             .dependOnClassesThat()
-            .resideInAPackage(INTERNAL + "durable.schedule");
+            .resideInAnyPackage(INTERNAL + "durable.batch", INTERNAL + "durable.schedule");
 
     @ArchTest
     static final ArchRule onlyTheZooKeeperModuleUsesZooKeeper =
@@ -107,7 +117,7 @@ class ArchitectureTest {
             .that()
             .resideOutsideOfPackage(INTERNAL + "jdbc..")
             .and()
-            .haveNameNotMatching(".*\\.durable\\.Transaction(Scope|Observer)(\\$.*)?")
+            .haveNameNotMatching(".*\\.submit\\.Transaction(Scope|Observer)(\\$.*)?")
             .and()
             .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory)")
             .should()

@@ -16,7 +16,7 @@ import org.hatask.Balance;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.durable.WorkerSettings;
+import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.LimitSettings;
 import org.hatask.internal.execute.TaskOverride;
 import org.hatask.internal.failure.FailureSettings;

@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
-import org.hatask.internal.durable.Transaction;
+import org.hatask.internal.durable.submit.Transaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.core.env.ConfigurableEnvironment;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.dispatch.CallerCheck;
-import org.hatask.internal.durable.Transaction;
+import org.hatask.internal.durable.submit.Transaction;
 import org.hatask.internal.execute.TaskDefinition;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

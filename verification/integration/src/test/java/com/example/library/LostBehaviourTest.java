@@ -266,7 +266,8 @@ class LostBehaviourTest {
     @Test
     void onlyADirectCallInsideAWritingTransactionIsReported(CapturedOutput output) {
         var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
-        org.hatask.internal.durable.Transaction.postProcessor().postProcessBeforeInitialization(manager, "manager");
+        org.hatask.internal.durable.submit.Transaction.postProcessor()
+                .postProcessBeforeInitialization(manager, "manager");
         TransactionTemplate writing = new TransactionTemplate(manager);
         TransactionTemplate reading = new TransactionTemplate(manager);
         reading.setReadOnly(true);

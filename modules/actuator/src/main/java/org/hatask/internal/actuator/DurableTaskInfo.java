@@ -5,8 +5,8 @@ import static org.hatask.internal.actuator.StoreRequests.sanitize;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.ErrorGroup;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.admin.ErrorGroup;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 

@@ -10,8 +10,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.BulkChange;
-import org.hatask.internal.durable.TaskFilter;
+import org.hatask.internal.durable.admin.BulkChange;
+import org.hatask.internal.durable.admin.TaskFilter;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 

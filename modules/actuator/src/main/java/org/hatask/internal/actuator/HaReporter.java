@@ -27,7 +27,7 @@ import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.dispatch.RoleRouter;
-import org.hatask.internal.durable.DurableStatus;
+import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;

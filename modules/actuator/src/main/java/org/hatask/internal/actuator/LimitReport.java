@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
-import org.hatask.internal.durable.LimitStatus;
+import org.hatask.internal.durable.flow.LimitStatus;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.execute.Rates;
 import org.jspecify.annotations.Nullable;

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
-import org.hatask.internal.durable.LimitStatus;
+import org.hatask.internal.durable.flow.LimitStatus;
 
 /**
  * Registers the gauges of one limit that this node declares.

@@ -18,10 +18,10 @@ import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
-import org.hatask.internal.durable.DurableStatus;
-import org.hatask.internal.durable.TaskStoreOutage;
-import org.hatask.internal.durable.UnrunnableTasks;
+import org.hatask.internal.durable.admin.DurableStatus;
+import org.hatask.internal.durable.admin.UnrunnableTasks;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.worker.TaskStoreOutage;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
 

@@ -3,6 +3,8 @@ package org.hatask.internal.durable;
 import java.lang.reflect.Method;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.hatask.internal.durable.submit.Transaction;
+import org.hatask.internal.durable.submit.TransactionScope;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -1,12 +1,8 @@
 /**
- * Stores, claims and executes durable tasks and schedules.
+ * Contains the entry points to durable tasks and schedules, and assembles the sub-packages, which do not use this package.
  *
- * <p>{@link org.hatask.internal.durable.TaskManager} is the entry point, and {@link org.hatask.internal.durable.Transitions} defines the
- * state machine of a stored task. {@code TaskWorker} executes tasks on this node, and {@code TaskSupervisor} recovers the tasks of lost
- * nodes.
- *
- * <p>A <em>worker</em> in this package is a node's registration in the task store, whether or not the node is the master. A <em>step</em>
- * is a function that derives the next record of a task from the current record.
+ * <p>{@code DurableTasks} and {@code DurableSchedules} implement the public API, {@code TaskManager} serves the lifecycle and the operators,
+ * and {@code DurableRuntime} creates the running parts.
  */
 @NullMarked
 package org.hatask.internal.durable;

@@ -24,6 +24,7 @@ import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;

@@ -39,14 +39,14 @@ public final class H2Stores implements AfterEachCallback {
     }
 
     /** Locks the row of a task until the returned connection is closed. */
-    Connection lock(String id) throws SQLException {
+    public Connection lock(String id) throws SQLException {
         Connection connection = database.getConnection();
         connection.setAutoCommit(false);
         connection.createStatement().execute("SELECT id FROM ha_task WHERE id = '" + id + "' FOR UPDATE");
         return connection;
     }
 
-    JdbcTaskStore open() {
+    public JdbcTaskStore open() {
         return open(database);
     }
 

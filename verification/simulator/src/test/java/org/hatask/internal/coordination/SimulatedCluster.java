@@ -23,7 +23,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
-import org.hatask.internal.durable.SimulatedSchedule;
+import org.hatask.internal.durable.worker.SimulatedSchedule;
 import org.jspecify.annotations.Nullable;
 
 /**

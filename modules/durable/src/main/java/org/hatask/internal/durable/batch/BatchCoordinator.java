@@ -9,10 +9,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
-import org.hatask.internal.durable.IndependentSteps;
-import org.hatask.internal.durable.PeriodicJob;
-import org.hatask.internal.durable.TaskStoreMonitor;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.worker.IndependentSteps;
+import org.hatask.internal.durable.worker.PeriodicJob;
+import org.hatask.internal.durable.worker.TaskStoreMonitor;
 
 /**
  * Decides when this node makes the {@linkplain BatchSteps steps} of batches. Every node polls the batches that are due, which alone

@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 import org.hatask.BatchState;
 import org.hatask.HaException;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 
 /** Releases, cancels, retries or deletes the members of a batch, one page at a time. Stateless. */
 record BatchSweeps(TaskStore tasks, BatchStore store, Consumer<String> wake) {

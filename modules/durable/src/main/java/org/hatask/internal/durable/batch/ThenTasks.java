@@ -5,13 +5,13 @@ import java.time.Instant;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.durable.AttemptJournal;
-import org.hatask.internal.durable.OnFailure;
-import org.hatask.internal.durable.RecordedCall;
 import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskDraft;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.submit.OnFailure;
+import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 

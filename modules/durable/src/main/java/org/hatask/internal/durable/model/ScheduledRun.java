@@ -1,7 +1,6 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Instant;
-import org.hatask.internal.durable.StoredTimes;
 
 /**
  * Identifies the schedule that has submitted a task.

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.hatask.NodeLoss;
-import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,6 @@ import java.time.Instant;
 import java.util.Set;
 import org.hatask.DurableTask;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.StoredTimes;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.StoredTimes;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

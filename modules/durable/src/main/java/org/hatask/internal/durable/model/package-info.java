@@ -1,4 +1,6 @@
-/** Contains the interface of the task store, and the immutable records that the store reads and writes. */
+/**
+ * Contains the interface of the task store, the records that the store reads and writes, and their state machine, {@code Transitions}.
+ */
 @NullMarked
 package org.hatask.internal.durable.model;
 

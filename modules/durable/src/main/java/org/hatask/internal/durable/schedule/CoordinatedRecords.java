@@ -24,7 +24,7 @@ import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
-import org.hatask.internal.durable.KeyHash;
+import org.hatask.internal.durable.model.KeyHash;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

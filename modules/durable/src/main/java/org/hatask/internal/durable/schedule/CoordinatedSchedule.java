@@ -9,7 +9,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RetryPolicy;
-import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;

@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.util.function.Consumer;
 import org.hatask.Misfire;
 import org.hatask.ScheduleMissedEvent;
-import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -17,15 +17,15 @@ import org.hatask.HaSchedule;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.Timing;
-import org.hatask.internal.durable.CheckedCall;
-import org.hatask.internal.durable.StoredTimes;
-import org.hatask.internal.durable.TaskFailures;
-import org.hatask.internal.durable.Transitions;
+import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +71,7 @@ public final class Schedules {
     }
 
     /** Stores a schedule, or changes the schedule with the same id. Writes nothing if the schedule is unchanged. */
-    HaSchedule put(CheckedCall call, String id, Timing timing) {
+    public HaSchedule put(CheckedCall call, String id, Timing timing) {
         Schedule wanted = newSchedule(call, id, timing);
         // After a rollback, the old version does not find the schedule under the new name, and stores a duplicate.
         List<Schedule> stored = findActive(call.task().name(), id);
@@ -97,7 +97,7 @@ public final class Schedules {
     }
 
     /** Returns the result that {@link #put} will have after the commit. Inserts a new schedule if the store can join the transaction. */
-    HaSchedule prepare(CheckedCall call, String id, Timing timing) {
+    public HaSchedule prepare(CheckedCall call, String id, Timing timing) {
         Schedule wanted = newSchedule(call, id, timing);
         List<Schedule> stored = findActive(call.task().name(), id);
         if (stored.isEmpty() && tasks.joinsTransaction()) {
@@ -129,7 +129,7 @@ public final class Schedules {
     }
 
     /** Removes a schedule that {@link #put} has stored, and returns whether there was one. */
-    boolean remove(String task, String id) {
+    public boolean remove(String task, String id) {
         return !findActive(task, id).stream().filter(this::remove).toList().isEmpty();
     }
 

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import org.hatask.Misfire;
 import org.hatask.Timing;
-import org.hatask.internal.durable.StoredTimes;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.execute.CronTimes;
 import org.jspecify.annotations.Nullable;
 

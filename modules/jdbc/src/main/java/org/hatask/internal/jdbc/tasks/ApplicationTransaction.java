@@ -14,7 +14,7 @@ import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.TransactionScope;
+import org.hatask.internal.durable.submit.TransactionScope;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
-import org.hatask.internal.durable.Lane;
-import org.hatask.internal.durable.ScanBudget;
+import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.worker.ScanBudget;
 
 /**
  * Remembers up to which due time each {@linkplain DueQueues queue} has been claimed. While there is a {@link CleanupBlocker}, most claims

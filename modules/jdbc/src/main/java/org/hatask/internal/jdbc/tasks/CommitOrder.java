@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Lane;
+import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;

@@ -1,7 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
-import static org.hatask.internal.durable.StoredTimes.earlier;
-import static org.hatask.internal.durable.StoredTimes.later;
+import static org.hatask.internal.durable.model.StoredTimes.earlier;
+import static org.hatask.internal.durable.model.StoredTimes.later;
 
 import java.sql.SQLException;
 import java.time.Instant;
@@ -18,11 +18,11 @@ import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.Lane;
-import org.hatask.internal.durable.LimitUsage;
-import org.hatask.internal.durable.StoredTimes;
-import org.hatask.internal.durable.TaskQueue;
+import org.hatask.internal.durable.flow.Lane;
+import org.hatask.internal.durable.flow.LimitUsage;
+import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.jdbc.tasks.LaneTasks.Candidate;
 import org.jspecify.annotations.Nullable;
 

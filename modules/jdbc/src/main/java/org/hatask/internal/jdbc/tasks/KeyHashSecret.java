@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import org.hatask.TaskStoreException;
-import org.hatask.internal.durable.Sealer;
+import org.hatask.internal.durable.model.Sealer;
 import org.hatask.internal.jdbc.SqlSession;
 import org.jspecify.annotations.Nullable;
 

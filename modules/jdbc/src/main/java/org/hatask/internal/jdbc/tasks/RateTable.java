@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.Lane;
-import org.hatask.internal.durable.LimitUsage;
-import org.hatask.internal.durable.LimitUsage.RateId;
+import org.hatask.internal.durable.flow.Lane;
+import org.hatask.internal.durable.flow.LimitUsage;
+import org.hatask.internal.durable.flow.LimitUsage.RateId;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 

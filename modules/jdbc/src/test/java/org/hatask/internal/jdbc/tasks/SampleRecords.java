@@ -3,11 +3,11 @@ package org.hatask.internal.jdbc.tasks;
 import java.time.Duration;
 import java.time.Instant;
 import org.hatask.TaskState;
-import org.hatask.internal.durable.Transitions;
 import org.hatask.internal.durable.model.TaskAttempt.End;
 import org.hatask.internal.durable.model.TaskDraft;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.Transitions;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 

@@ -1,0 +1,96 @@
+package org.hatask.internal.durable;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.hatask.HaSchedule;
+import org.hatask.HaSchedules;
+import org.hatask.Timing;
+import org.hatask.internal.durable.schedule.Schedules;
+import org.hatask.internal.durable.submit.CheckedCall;
+import org.hatask.internal.durable.submit.Transaction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Implements {@link HaSchedules}. Validates the arguments, and passes changes to {@link Schedules} immediately or after the caller's
+ * transaction has committed. Stateless.
+ */
+public final class DurableSchedules implements HaSchedules {
+
+    private static final int MAX_ID_LENGTH = 150;
+
+    private final DurableTasks tasks;
+    private final TaskManager manager;
+
+    public DurableSchedules(DurableTasks tasks, TaskManager manager) {
+        this.tasks = tasks;
+        this.manager = manager;
+    }
+
+    @Override
+    public HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments) {
+
+        DurableTasks.requireArgument(id, "id of the schedule");
+        DurableTasks.requireArgument(timing, "timing of the schedule");
+
+        if (id.isBlank() || id.length() > MAX_ID_LENGTH) {
+            throw new IllegalArgumentException(
+                    "The id of a schedule must have 1 to " + MAX_ID_LENGTH + " characters, not " + id.length() + ".");
+        }
+        if (id.indexOf('\0') >= 0) {
+            throw new IllegalArgumentException(
+                    "The id of a schedule must not contain the character NUL, which databases cannot store.");
+        }
+        CheckedCall call = tasks.checkScheduledCall(task, arguments);
+        if (manager.limits().isOrdered(call.task().name())) {
+            throw new IllegalArgumentException(
+                    "Task '" + task + "' cannot have a schedule, because its limit is ordered, and"
+                            + " a schedule has no place in the order of its key. Schedule another task that submits this one.");
+        }
+        return write(
+                "schedule '" + id + "' of task " + task,
+                schedules -> schedules.prepare(call, id, timing),
+                schedules -> schedules.put(call, id, timing));
+    }
+
+    /** Writes immediately if no transaction is open. Otherwise returns the expected result, and writes after the commit. */
+    private <T> T write(String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
+        try {
+            Schedules schedules = manager.schedules();
+            if (!Transaction.isOpen()) {
+                return write.apply(schedules);
+            }
+            T result = expectedResult.apply(schedules);
+            Transaction.writeAfterCommit(description, () -> write.apply(schedules), reason -> {});
+            return result;
+        } catch (RuntimeException e) {
+            Transaction.logIfSwallowed(description, e);
+            throw e;
+        }
+    }
+
+    @Override
+    public Optional<HaSchedule> find(String task, String id) {
+        return manager.schedules().find(task, id);
+    }
+
+    @Override
+    public List<HaSchedule> list() {
+        return manager.schedules().list(null, Integer.MAX_VALUE).stream()
+                .map(Schedules.ScheduleView::schedule)
+                .toList();
+    }
+
+    @Override
+    public boolean remove(String task, String id) {
+        if (id.isEmpty()) {
+            throw new IllegalArgumentException("The schedule of task " + task
+                    + " cannot be removed without an id. A schedule of @Scheduled exists as long as a node declares it;"
+                    + " an operator can pause it.");
+        }
+        return write(
+                "the removal of schedule '" + id + "' of task " + task,
+                schedules -> schedules.find(task, id).isPresent(),
+                schedules -> schedules.remove(task, id));
+    }
+}

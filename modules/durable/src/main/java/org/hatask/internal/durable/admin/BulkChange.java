@@ -1,0 +1,121 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Executes one step of an operator command for all tasks that a filter matches. The caller repeats the step from the returned position,
+ * on any node, so no node keeps a state of the command. A step is not atomic, and may be repeated after a failure. ADR 0032 explains the
+ * design. Not thread-safe.
+ */
+public final class BulkChange {
+
+    /** The maximum number of tasks in one step. */
+    public static final int MAX_TASKS = 1000;
+
+    /** A step ends after this time, because one change may need several transactions. */
+    static final Duration MAX_TIME = Duration.ofSeconds(2);
+
+    /** Few tasks are changed together, because a task must be loaded with its arguments and result before a change. */
+    private static final int WRITE_SIZE = 16;
+
+    /** An operator command for many tasks. */
+    public enum Action {
+        RETRY,
+        CANCEL,
+        DISMISS
+    }
+
+    /**
+     * The result of one step.
+     *
+     * @param conflicts the number of tasks that were left out, because their rows stayed locked
+     * @param next where the next step continues; null if the command is complete
+     */
+    public record Result(int changed, int conflicts, TaskQuery.@Nullable Position next) {}
+
+    private final TaskStore store;
+    private final Predicate<TaskRecord> wanted;
+    private final UnaryOperator<TaskRecord> rule;
+    private final Predicate<TaskRecord> changesAlone;
+    private final BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> changeOne;
+    private final Consumer<TaskRecord> onChanged;
+    private final Set<String> skippedIds = new LinkedHashSet<>();
+    private int changedCount;
+
+    /**
+     * @param wanted checks the locked record of a task
+     * @param changesAlone selects the tasks that only {@code changeOne} may change
+     * @param changeOne works like {@link TaskStore#change(String, UnaryOperator)}
+     * @param onChanged receives each task whose change was stored
+     */
+    public BulkChange(
+            TaskStore store,
+            Predicate<TaskRecord> wanted,
+            UnaryOperator<TaskRecord> step,
+            Predicate<TaskRecord> changesAlone,
+            BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> changeOne,
+            Consumer<TaskRecord> onChanged) {
+        this.store = store;
+        this.wanted = wanted;
+        this.rule = task -> wanted.test(task) ? step.apply(task) : task;
+        this.changesAlone = changesAlone;
+        this.changeOne = changeOne;
+        this.onChanged = onChanged;
+    }
+
+    public Result run(TaskPage page, LongSupplier nanoTime) {
+        long deadlineNanos = nanoTime.getAsLong() + MAX_TIME.toNanos();
+        List<TaskRecord> tasks = page.tasks().stream().filter(wanted).toList();
+        for (int from = 0; from < tasks.size(); from += WRITE_SIZE) {
+            if (from > 0 && nanoTime.getAsLong() - deadlineNanos >= 0) {
+                return finish(TaskQuery.Position.of(tasks.get(from - 1)));
+            }
+            List<String> ids = new ArrayList<>();
+            for (TaskRecord task : tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE))) {
+                if (changesAlone.test(task)) {
+                    changeOne.apply(task.id(), rule).ifPresent(this::count);
+                } else {
+                    ids.add(task.id());
+                }
+            }
+            skippedIds.addAll(ids);
+            store.change(ids, rule).forEach(this::count);
+        }
+        return finish(page.next());
+    }
+
+    /** Waits for the rows that were locked, usually by a claim. The other tasks of the step are already changed. */
+    private Result finish(TaskQuery.@Nullable Position next) {
+        for (String id : List.copyOf(skippedIds)) {
+            try {
+                changeOne.apply(id, rule).ifPresent(this::count);
+                skippedIds.remove(id);
+            } catch (StoreUnavailableException e) {
+                break; // The result reports the remaining tasks.
+            }
+        }
+        return new Result(changedCount, skippedIds.size(), next);
+    }
+
+    private void count(TaskChange change) {
+        changedCount++;
+        skippedIds.remove(change.after().id());
+        onChanged.accept(change.after());
+    }
+}

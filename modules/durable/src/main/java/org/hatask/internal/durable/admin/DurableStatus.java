@@ -1,0 +1,33 @@
+package org.hatask.internal.durable.admin;
+
+import java.util.List;
+import java.util.Map;
+import org.hatask.BatchStatus;
+import org.hatask.internal.durable.flow.HaltedKeys;
+import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.worker.TaskStoreOutage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cached status of durable tasks on this node. Reading the status does not access the store.
+ *
+ * @param outage the current outage of the task store; null while the store responds
+ * @param paused the number of waiting tasks for each paused name that has any
+ * @param unrunnable the waiting tasks that no node can execute
+ * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
+ * @param failures the unresolved failures, by task name
+ * @param halted the halted keys of ordered tasks, by task name
+ * @param stuckBatches some of the batches that have a {@linkplain BatchStatus#problem problem}
+ * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
+ * @param cleanupBlocker the old snapshot that slows down the task store; null if there is none
+ */
+public record DurableStatus(
+        @Nullable TaskStoreOutage outage,
+        Map<String, Long> paused,
+        List<UnrunnableTasks> unrunnable,
+        List<LongRunDetector.LongRun> longRuns,
+        List<TaskFailures> failures,
+        List<HaltedKeys> halted,
+        List<BatchStatus> stuckBatches,
+        long withoutKey,
+        @Nullable CleanupBlocker cleanupBlocker) {}

@@ -1,0 +1,69 @@
+package org.hatask.internal.durable.admin;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.hatask.internal.durable.flow.HaltedKeys;
+import org.hatask.internal.durable.model.FailedRun;
+import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a
+ * later success or an operator clears the failure.
+ *
+ * <p>This object's lock lets one thread refresh at a time; any thread may read.
+ */
+public final class FailureCache {
+
+    private volatile List<TaskFailures> storedFailures = List.of();
+    private volatile List<HaltedKeys> haltedKeys = List.of();
+
+    /** The newest failure of each name, so that its record is read only once. */
+    private Map<FailedRun, Cause> causesByRun = Map.of();
+
+    private record Cause(String error, @Nullable String schedule) {}
+
+    public List<TaskFailures> failures() {
+        return storedFailures;
+    }
+
+    public List<HaltedKeys> haltedKeys() {
+        return haltedKeys;
+    }
+
+    /** @param orderedNames the names of the tasks whose failures halt their keys */
+    public synchronized void refresh(TaskStore store, List<String> orderedNames) {
+        Map<String, List<FailedRun>> byTask = store.failedRuns(TaskFailures.CAP).stream()
+                .sorted(FailedRun.OLDEST)
+                .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
+        List<TaskFailures> found = new ArrayList<>();
+        Map<FailedRun, Cause> newCauses = new HashMap<>();
+        byTask.forEach((task, runs) -> {
+            FailedRun newest = runs.get(runs.size() - 1);
+            Cause cause = Objects.requireNonNullElseGet(causesByRun.get(newest), () -> readCause(store, newest));
+            newCauses.put(newest, cause);
+            found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), cause.error(), cause.schedule()));
+        });
+        haltedKeys = orderedNames.stream()
+                .flatMap(task -> HaltedKeys.find(store, task, byTask.getOrDefault(task, List.of())).stream())
+                .toList();
+        causesByRun = newCauses;
+        storedFailures = List.copyOf(found);
+    }
+
+    private static Cause readCause(TaskStore store, FailedRun run) {
+        Optional<TaskRecord> record =
+                store.summaries(List.of(run.id())).stream().findFirst();
+        return new Cause(
+                record.map(TaskRecord::lastError).orElse("see the log"),
+                record.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null));
+    }
+}

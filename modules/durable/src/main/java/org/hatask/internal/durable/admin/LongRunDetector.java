@@ -1,0 +1,129 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds durable tasks and scheduled runs that take unusually long. These runs have no default timeout, so a hanging run would otherwise go
+ * unnoticed. Every node checks the runs of the whole cluster. Each check reads the next page of running tasks, and the long runs that were
+ * found before.
+ *
+ * <p>One thread calls {@link #check}; any thread may read the result.
+ */
+public final class LongRunDetector {
+
+    /** A run counts as long when its duration exceeds the longest recent run by this factor. */
+    private static final int SLOW_FACTOR = 3;
+
+    private static final Duration MIN_THRESHOLD = Duration.ofSeconds(30);
+    private static final int RECENT_RUNS = 20;
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final Function<TaskRecord, List<Duration>> earlierRuns;
+    private volatile List<LongRun> longRuns = List.of();
+
+    /** The end of the previous page; null if that was the last page. */
+    private TaskQuery.@Nullable Position pageEnd;
+
+    /**
+     * The oldest run of a task that takes unusually long.
+     *
+     * @param expected the duration after which a run of this task counts as long
+     */
+    public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
+
+    /** @param earlierRuns returns the durations of earlier runs of the same work, which may be older than the retention of tasks */
+    public LongRunDetector(TaskStore store, TaskRegistry registry, Function<TaskRecord, List<Duration>> earlierRuns) {
+        this.earlierRuns = earlierRuns;
+        this.store = store;
+        this.registry = registry;
+    }
+
+    /** Returns the result of the last check, at most one run for each task. */
+    public List<LongRun> longRuns() {
+        return longRuns;
+    }
+
+    public void check() {
+        Instant now = store.now();
+        List<LongRun> runs = new ArrayList<>();
+        Map<String, List<TaskRecord>> historyByName = new HashMap<>();
+        for (TaskRecord run : readNextRuns()) {
+            registry.find(run.task()).ifPresent(task -> {
+                boolean isBelowMinimum = run.startedAt().plus(MIN_THRESHOLD).isAfter(now);
+                Duration expected = isBelowMinimum
+                        ? threshold(task, List.of(), List.of())
+                        : threshold(task, history(run, historyByName), earlierRuns.apply(run));
+                runs.add(new LongRun(run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
+            });
+        }
+        longRuns = oldestLongRuns(runs, now);
+    }
+
+    /** Returns the records that hold the recent attempts of the same task. */
+    private List<TaskRecord> history(TaskRecord run, Map<String, List<TaskRecord>> cache) {
+        TaskQuery recent = new TaskQuery(run.task(), Set.of(TaskState.SUCCEEDED), null, RECENT_RUNS);
+        return cache.computeIfAbsent(run.task(), name -> store.list(recent));
+    }
+
+    private List<TaskRecord> readNextRuns() {
+        List<TaskRecord> runs =
+                new ArrayList<>(store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), pageEnd, TaskQuery.MAX)));
+        pageEnd = runs.size() < TaskQuery.MAX ? null : TaskQuery.Position.of(runs.get(runs.size() - 1));
+        if (!longRuns.isEmpty()) {
+            runs.addAll(store.summaries(longRuns.stream().map(LongRun::id).toList()));
+            runs.removeIf(run -> run.state() != TaskState.RUNNING);
+        }
+        return runs;
+    }
+
+    private static List<LongRun> oldestLongRuns(List<LongRun> runs, Instant now) {
+        Map<String, LongRun> oldest = new TreeMap<>();
+        runs.stream()
+                .filter(run -> run.startedAt().plus(run.expected()).isBefore(now))
+                .forEach(run ->
+                        oldest.merge(run.task(), run, (a, b) -> a.startedAt().isBefore(b.startedAt()) ? a : b));
+        return List.copyOf(oldest.values());
+    }
+
+    private static Duration threshold(TaskDefinition task, List<TaskRecord> history, List<Duration> earlier) {
+        TaskDefinition.RunLimits limits = task.runLimits();
+        if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+            return limits.slowAfter();
+        }
+        List<Duration> durations = new ArrayList<>(earlier);
+        for (TaskRecord record : history) {
+            boolean followsUnfinishedAttempt = false;
+            for (TaskAttempt attempt : record.attempts()) {
+                // An attempt that continued from a checkpoint does not show how long a whole run takes.
+                if (!followsUnfinishedAttempt
+                        && attempt.end() == TaskAttempt.End.SUCCEEDED
+                        && attempt.endedAt() != null) {
+                    durations.add(Duration.between(attempt.startedAt(), attempt.endedAt()));
+                }
+                followsUnfinishedAttempt = attempt.end() != TaskAttempt.End.SUCCEEDED;
+            }
+        }
+        if (durations.isEmpty()) {
+            return task.timeout(); // The task's own timeout, or else ha.dispatch.timeout.
+        }
+        return Collections.max(List.of(MIN_THRESHOLD, Collections.max(durations).multipliedBy(SLOW_FACTOR)));
+    }
+}

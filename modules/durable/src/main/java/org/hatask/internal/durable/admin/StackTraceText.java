@@ -1,0 +1,125 @@
+package org.hatask.internal.durable.admin;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Formats the stored exception of a task like {@link Throwable#printStackTrace}, for operators. Reads the JSON of the codec as a tree, so
+ * no class of the application is needed or initialized. The text contains no field of an exception, because fields may hold secrets.
+ */
+public final class StackTraceText {
+
+    private static final ObjectMapper JSON = new ObjectMapper();
+    private static final int MAX_EXCEPTIONS = 10;
+    private static final int MAX_FRAMES = 64;
+    private static final int MAX_MESSAGE = 2000;
+    private static final int MAX_LINE = 300;
+
+    /** The codec refers to a repeated object or type name by its index in these lists. */
+    private final List<JsonNode> structures = new ArrayList<>();
+
+    private final List<String> typeNames = new ArrayList<>();
+    private final StringBuilder text = new StringBuilder();
+
+    private StackTraceText() {}
+
+    /** Returns null if the failure has no stored exception, or if the exception is corrupt. */
+    public static @Nullable String of(@Nullable TaskFailure failure) {
+        if (failure == null || failure.error() == null) {
+            return null;
+        }
+        try {
+            JsonNode parts = JSON.readTree(failure.error());
+            return parts.path(0).path(0).isTextual() ? new StackTraceText().format(parts) : null;
+        } catch (JsonProcessingException e) {
+            return null;
+        }
+    }
+
+    /** @param parts the type names, the message and the exception */
+    private String format(JsonNode parts) {
+        index(parts);
+        Set<JsonNode> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+        JsonNode error = parts.path(2);
+        seen.add(error);
+        appendHeading(parts.path(0).path(0).asText(), parts.path(1));
+        List<String> frames = appendFrames(error, List.of());
+        for (error = causeOf(error); error.isObject() && seen.add(error); error = causeOf(error)) {
+            if (seen.size() > MAX_EXCEPTIONS) {
+                return text.append("... further causes are omitted\n").toString();
+            }
+            text.append("Caused by: ");
+            appendHeading(
+                    typeOf(error),
+                    error.has(".message")
+                            ? error.path(".message")
+                            : error.path(".with").path(0));
+            frames = appendFrames(error, frames);
+        }
+        return text.toString();
+    }
+
+    private void index(JsonNode node) {
+        if (node.isContainerNode()) {
+            structures.add(node);
+            if (node.path(".type").isTextual()) {
+                typeNames.add(node.path(".type").asText());
+            }
+            node.forEach(this::index);
+        }
+    }
+
+    private JsonNode causeOf(JsonNode error) {
+        JsonNode cause = error.path(".cause");
+        int reference = cause.path(".ref").asInt(-1);
+        return reference >= 0 && reference < structures.size() ? structures.get(reference) : cause;
+    }
+
+    private String typeOf(JsonNode error) {
+        JsonNode type = error.path(".type");
+        int index = type.isInt() ? type.asInt() : -1;
+        String name =
+                index >= 0 && index < typeNames.size() ? typeNames.get(index) : type.asText(Throwable.class.getName());
+        return name.replace("-text", "");
+    }
+
+    private void appendHeading(String type, JsonNode message) {
+        text.append(OneLine.of(type, MAX_LINE));
+        if (message.isTextual()) {
+            text.append(": ").append(OneLine.of(message.asText(), MAX_MESSAGE));
+        }
+        text.append('\n');
+    }
+
+    /** Appends the frames that the enclosing exception does not share, and returns all frames. */
+    private List<String> appendFrames(JsonNode error, List<String> enclosing) {
+        JsonNode items = error.path(".trace");
+        List<String> frames = new ArrayList<>();
+        for (int i = 0; i + 3 < items.size() && frames.size() < MAX_FRAMES; i += 4) {
+            int line = items.path(i + 3).asInt(-1);
+            String source = items.path(i + 2).asText("Unknown Source") + (line < 0 ? "" : ":" + line);
+            frames.add(OneLine.of(
+                    items.path(i).asText() + "." + items.path(i + 1).asText() + "(" + source + ")", MAX_LINE));
+        }
+        int shared = 0;
+        while (shared < Math.min(frames.size(), enclosing.size())
+                && frames.get(frames.size() - 1 - shared).equals(enclosing.get(enclosing.size() - 1 - shared))) {
+            shared++;
+        }
+        frames.subList(0, frames.size() - shared)
+                .forEach(frame -> text.append("\tat ").append(frame).append('\n'));
+        if (shared > 0) {
+            text.append("\t... ").append(shared).append(" more\n");
+        }
+        return frames;
+    }
+}

@@ -1,0 +1,53 @@
+package org.hatask.internal.durable.admin;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The result of one bounded search for tasks.
+ *
+ * @param tasks the {@linkplain TaskRecord#summary summaries} of the matching tasks, the last submitted first
+ * @param next where the next search continues; null if no further task matches. A page that is short or empty may have a next one
+ */
+public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next) {
+
+    /** The number of tasks that one search examines, whether or not they match. */
+    public static final int MAX_EXAMINED = 2000;
+
+    private static final int READ_SIZE = 500;
+
+    /** @param list works like {@link TaskStore#list} */
+    public static TaskPage find(
+            Function<TaskQuery, List<TaskRecord>> list,
+            TaskFilter filter,
+            TaskQuery.@Nullable Position after,
+            int atMost) {
+        List<TaskRecord> found = new ArrayList<>();
+        TaskQuery.Position position = after;
+        int examined = 0;
+        while (found.size() < atMost && examined < MAX_EXAMINED) {
+            int size = Math.min(READ_SIZE, examined == 0 ? atMost : MAX_EXAMINED - examined);
+            List<TaskRecord> read =
+                    list.apply(new TaskQuery(filter.task(), filter.states(), filter.key(), position, size));
+            for (TaskRecord task : read) {
+                if (found.size() == atMost) {
+                    return new TaskPage(found, position);
+                }
+                position = TaskQuery.Position.of(task);
+                if (filter.test(task)) {
+                    found.add(task);
+                }
+            }
+            if (read.size() < size) {
+                return new TaskPage(found, null);
+            }
+            examined += size;
+        }
+        return new TaskPage(found, position);
+    }
+}

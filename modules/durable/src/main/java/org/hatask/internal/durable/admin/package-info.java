@@ -1,0 +1,9 @@
+/**
+ * Searches, counts and changes stored tasks for operators, and finds the problems that the status reports.
+ *
+ * <p>A failure is <em>unresolved</em> until a later success or an operator clears it.
+ */
+@NullMarked
+package org.hatask.internal.durable.admin;
+
+import org.jspecify.annotations.NullMarked;

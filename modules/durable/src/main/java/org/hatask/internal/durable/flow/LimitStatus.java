@@ -1,0 +1,36 @@
+package org.hatask.internal.durable.flow;
+
+import java.time.Duration;
+import org.hatask.internal.cluster.TaskLimit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Describes a limit and its tasks in the whole cluster, for operators.
+ *
+ * @param declared the strictest values that the members declare
+ * @param effective the values that apply now
+ * @param overridden whether an operator has set a value
+ * @param nodesDisagree whether a member declares other values, or has one of the tasks without this limit
+ * @param running the number of claimed tasks
+ * @param waiting the number of due tasks, which the store stops counting at a cap
+ * @param oldestDue the longest time for which a task has been due; null if no task is due
+ */
+public record LimitStatus(
+        TaskLimit declared,
+        TaskLimit effective,
+        boolean overridden,
+        boolean nodesDisagree,
+        long running,
+        long waiting,
+        @Nullable Duration oldestDue) {
+
+    /**
+     * Returns how many more tasks this limit certainly allows now. The counts do not show whether a rate or a key allows a start, so
+     * the result is 0 for such a limit.
+     */
+    public long room() {
+        return effective.rate() != null || effective.perKey() || effective.ordered()
+                ? 0
+                : effective.concurrency() == 0 ? Long.MAX_VALUE : Math.max(0, effective.concurrency() - running);
+    }
+}

@@ -1,0 +1,43 @@
+package org.hatask.internal.durable.flow;
+
+import java.util.List;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps older arguments from running after {@code replaceWaiting()}. A task that is submitted this way takes over the idempotency key of
+ * its predecessor, and a task that has lost its key starts no further attempt. Stateless.
+ */
+public record Successors(TaskStore store) {
+
+    private static final Logger log = LoggerFactory.getLogger(Successors.class);
+
+    /** Returns whether a claimed task must be cancelled instead of started. */
+    public boolean isReplaced(TaskRecord task) {
+        String key = task.key();
+        // A task keeps its key while it waits, so the usual first claim needs no query. A retry changes the due time.
+        boolean hasOnlyWaited = task.claimNo() == 1 && task.dueAt().equals(task.submittedAt());
+        if (key == null
+                || hasOnlyWaited
+                || store.find(task.task(), key)
+                        .filter(owner -> owner.id().equals(task.id()))
+                        .isPresent()) {
+            return false;
+        }
+        log.info("Task {} is cancelled, because replaceWaiting() has submitted newer arguments", task);
+        return true;
+    }
+
+    /** Cancels a predecessor that waits for a retry, so that its future need not wait until then. */
+    public void cancelPredecessor(TaskRecord task) {
+        String id = task.flow().predecessor();
+        if (id != null) {
+            store.change(
+                    List.of(id),
+                    earlier -> earlier.isWaiting() ? Transitions.supersede(earlier, store.now()) : earlier);
+        }
+    }
+}

@@ -1,0 +1,145 @@
+package org.hatask.internal.durable.model;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.hatask.NodeLoss;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts parts of stored tasks to and from JSON. Instants are written in ISO-8601, and null values are omitted. Unknown fields are
+ * ignored, so that nodes of different versions can share a store.
+ *
+ * <p>Stored data is not trusted. For malformed or inconsistent JSON the read methods return an empty result and never throw. Thread-safe.
+ */
+public final class TaskJson {
+
+    private static final ObjectMapper JSON = JsonMapper.builder()
+            .addModule(new JavaTimeModule())
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+            .defaultPropertyInclusion(
+                    JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+            .build();
+
+    /** An attempt as a JSON array with times in milliseconds. A database logs the attempts with each write of a task. */
+    @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+    @JsonPropertyOrder({
+        "number",
+        "nodeId",
+        "epoch",
+        "startedAt",
+        "endedAt",
+        "end",
+        "error",
+        "onNodeLoss",
+        "excused",
+        "traceId"
+    })
+    private record CompactAttempt(
+            int number,
+            String nodeId,
+            long epoch,
+            long startedAt,
+            @Nullable Long endedAt,
+            TaskAttempt.@Nullable End end,
+            @Nullable String error,
+            NodeLoss onNodeLoss,
+            boolean excused,
+            @Nullable String traceId) {
+
+        /** Returns the elements of the array, without the last one if it is null, as in most attempts. */
+        static List<@Nullable Object> elementsOf(TaskAttempt attempt) {
+            Instant endedAt = attempt.endedAt();
+            List<@Nullable Object> elements = Arrays.<@Nullable Object>asList(
+                    attempt.number(),
+                    attempt.nodeId(),
+                    attempt.epoch(),
+                    attempt.startedAt().toEpochMilli(),
+                    endedAt == null ? null : endedAt.toEpochMilli(),
+                    attempt.end(),
+                    attempt.error(),
+                    attempt.onNodeLoss(),
+                    attempt.excused(),
+                    attempt.traceId());
+            return attempt.traceId() == null ? elements.subList(0, elements.size() - 1) : elements;
+        }
+
+        TaskAttempt toAttempt() {
+            return new TaskAttempt(
+                    number,
+                    nodeId,
+                    epoch,
+                    Instant.ofEpochMilli(startedAt),
+                    endedAt == null ? null : Instant.ofEpochMilli(endedAt),
+                    end,
+                    error,
+                    onNodeLoss,
+                    excused,
+                    traceId);
+        }
+    }
+
+    private TaskJson() {}
+
+    /** Writes attempts in the compact form for a column of their own. */
+    public static String writeAttempts(List<TaskAttempt> attempts) {
+        return toJson(attempts.stream().map(CompactAttempt::elementsOf).toList());
+    }
+
+    /** Reads a list of attempts. Returns empty if the JSON is invalid. */
+    public static Optional<List<TaskAttempt>> readAttempts(String json) {
+        try {
+            return read(json, CompactAttempt[].class).map(attempts -> Arrays.stream(attempts)
+                    .map(CompactAttempt::toAttempt)
+                    .toList());
+        } catch (RuntimeException invalid) {
+            return Optional.empty();
+        }
+    }
+
+    public static @Nullable String writeFailure(@Nullable TaskFailure failure) {
+        return failure == null ? null : toJson(failure);
+    }
+
+    /** Reads a failure. Returns empty if the JSON is invalid. */
+    public static Optional<TaskFailure> readFailure(String json) {
+        return read(json, TaskFailure.class);
+    }
+
+    /** Turns a prefix of a written failure into the JSON of that failure without the serialized exception. */
+    public static String failureWithoutError(String prefix) {
+        // The search cannot match inside a JSON string, because quotes are escaped there.
+        int start = prefix.indexOf(",\"error\":\"");
+        return start < 0 ? prefix : prefix.substring(0, start) + "}";
+    }
+
+    public static String toJson(Object value) {
+        try {
+            return JSON.writeValueAsString(value);
+        } catch (JsonProcessingException e) {
+            throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
+        }
+    }
+
+    /** Reads a value of a class that is not generic. Returns empty if the JSON is invalid. */
+    public static <T> Optional<T> read(String json, Class<T> type) {
+        try {
+            return Optional.ofNullable(JSON.readValue(json, type));
+        } catch (IOException | RuntimeException e) {
+            return Optional.empty();
+        }
+    }
+}

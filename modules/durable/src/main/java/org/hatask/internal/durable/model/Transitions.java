@@ -1,0 +1,324 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.Objects;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Defines the state machine of a durable task. Each method returns a new record, and is used as a rule of the
+ * {@link TaskStore}. The store itself makes the
+ * transition {@link TaskRecord#claimedBy}.
+ *
+ * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim starts an attempt and makes the task
+ * RUNNING. SUCCEEDED, FAILED and CANCELLED are final. A PARKED task waits for an operator. The <em>worker</em> is the node that has
+ * claimed the task, and a <em>supervisor</em> is the {@code TaskSupervisor} of any node.
+ */
+public final class Transitions {
+
+    private Transitions() {}
+
+    /**
+     * Releases a task whose method was not called: RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
+     * Called by the worker.
+     */
+    public static TaskRecord release(TaskRecord task, Instant dueAgain) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.discardAttempt();
+            // The state matters, because the store derives from the state whether the time to live applies.
+            TaskAttempt last = draft.attempts.isEmpty() ? null : draft.attempts.get(draft.attempts.size() - 1);
+            boolean isRetry = last != null
+                    && (last.number() > task.attemptsBefore()
+                            ? task.failures() > 0 && !last.wasInterruptedOrLost()
+                            : task.expiresAt() != null);
+            TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
+            draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
+        });
+    }
+
+    /** Stores the result of a successful attempt: RUNNING → SUCCEEDED. Called by the worker. */
+    public static TaskRecord markSucceeded(TaskRecord task, Instant now, String json) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.SUCCEEDED, null);
+            draft.result = json;
+            draft.endClaim(TaskState.SUCCEEDED, now);
+        });
+    }
+
+    /**
+     * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED, or CANCELLED if cancellation was requested. Called by the worker.
+     *
+     * @param retryDelay the delay before the next attempt; null if the failure is not to be retried
+     */
+    public static TaskRecord markFailed(
+            TaskRecord task, Instant now, TaskFailure failure, @Nullable Duration retryDelay) {
+        requireState(task, TaskState.RUNNING);
+        TaskAttempt.End attemptEnd =
+                failure.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
+        return task.edit(draft -> {
+            draft.finishAttempt(now, attemptEnd, failure.message());
+            draft.failure = failure;
+            draft.failures = task.failures() + 1;
+            if (task.cancelRequested()) {
+                draft.endClaim(TaskState.CANCELLED, now);
+            } else if (retryDelay != null && draft.failures < task.maxAttempts()) {
+                draft.endClaim(TaskState.RETRY_WAIT, now.plus(retryDelay));
+            } else {
+                draft.endClaim(TaskState.FAILED, now);
+            }
+        });
+    }
+
+    /**
+     * Records an attempt whose outcome is unknown because of an engine error: RUNNING → RETRY_WAIT or FAILED. Called by the worker. This
+     * counts as a failed attempt, because the same error may occur in every attempt.
+     */
+    public static TaskRecord markOutcomeUnknown(TaskRecord task, Instant now, String reason) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, reason, null);
+        return markFailed(task, now, failure, task.rerunsOnNodeLoss() ? Duration.ZERO : null);
+    }
+
+    /**
+     * Records that the engine has interrupted the attempt: RUNNING → PENDING, or FAILED with {@link NodeLoss#FAIL}. Called by the worker.
+     */
+    public static TaskRecord markInterrupted(TaskRecord task, Instant now, String reason) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.INTERRUPTED, reason);
+            continueOrFail(task, draft, now, reason);
+        });
+    }
+
+    /**
+     * Records the attempt as lost with its node: RUNNING → PENDING, FAILED or PARKED. A supervisor calls this for a lost worker. A worker
+     * calls this when stopping while the method is still running, or when the node of a nested call was lost.
+     *
+     * @param reason a full sentence for the history of the task
+     * @param deathsToPark the number of node deaths after which the task is parked
+     */
+    public static TaskRecord markLost(TaskRecord task, Instant now, String reason, int deathsToPark) {
+        requireState(task, TaskState.RUNNING);
+        boolean countsAsDeath = !Objects.requireNonNull(task.lastAttempt()).excused();
+        return task.edit(draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
+            draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);
+            if (countsAsDeath && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
+                String message = draft.nodeDeaths
+                        + " nodes died while executing this task or its nested calls, the last one in attempt "
+                        + task.attempt() + ". Make sure that the task cannot crash a node, and then retry the task.";
+                draft.failure = new TaskFailure(TaskFailure.Kind.POISON, message, null);
+                draft.endClaim(TaskState.PARKED, now);
+            } else {
+                continueOrFail(task, draft, now, reason);
+            }
+        });
+    }
+
+    private static void continueOrFail(TaskRecord task, TaskDraft draft, Instant now, String reason) {
+        if (task.cancelRequested()) {
+            draft.endClaim(TaskState.CANCELLED, now);
+        } else if (task.rerunsOnNodeLoss()) {
+            draft.endClaim(TaskState.PENDING, now);
+        } else {
+            String message = reason + " The task is not started again, because it has onNodeLoss = FAIL.";
+            draft.failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null);
+            draft.endClaim(TaskState.FAILED, now);
+        }
+    }
+
+    /**
+     * Records that the task did not kill the node of this attempt, because the node is shutting down or has survived the loss of its lease.
+     * Reverts a node death that was already counted. A task that was parked for that death becomes PENDING again.
+     *
+     * @return the given record if there is nothing to change
+     */
+    public static TaskRecord excuseAttempt(TaskRecord task, int number) {
+        TaskAttempt attempt = task.attempts().stream()
+                .filter(each -> each.number() == number && number > task.attemptsBefore() && !each.excused())
+                .filter(each -> each.end() == null || each.end() == TaskAttempt.End.LOST)
+                .findFirst()
+                .orElse(null);
+        if (attempt == null || task.state().isFinal()) {
+            return task;
+        }
+        return task.edit(draft -> {
+            draft.attempts.set(task.attempts().indexOf(attempt), attempt.asExcused());
+            draft.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
+            if (task.state() == TaskState.PARKED
+                    && task.failure() != null
+                    && task.failure().kind() == TaskFailure.Kind.POISON
+                    && task.rerunsOnNodeLoss()) {
+                draft.state = TaskState.PENDING;
+                draft.failure = null;
+                draft.failedAt = null;
+            }
+        });
+    }
+
+    /** Delays the attempt that follows an interrupted or lost attempt. Changes nothing if no such attempt follows. */
+    public static TaskRecord delayRerunUntil(TaskRecord task, Instant earliest) {
+        return task.state() == TaskState.PENDING ? withDueTime(task, earliest) : task;
+    }
+
+    /** Records that the attempt stopped after a cancellation request: RUNNING → CANCELLED. Called by the worker. */
+    public static TaskRecord markCancelled(TaskRecord task, Instant now) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.CANCELLED, null);
+            draft.endClaim(TaskState.CANCELLED, now);
+        });
+    }
+
+    /**
+     * Cancels the task. A RUNNING task only gets a cancellation request for its worker. Any other unfinished task becomes CANCELLED, and
+     * so does a FAILED task whose failure is unresolved.
+     */
+    public static TaskRecord cancel(TaskRecord task, Instant now) {
+        if (task.state() == TaskState.STAGED) {
+            throw new IllegalTransitionException("Task " + task + " is not released by its batch yet");
+        }
+        if (task.state().isFinal() && (task.state() != TaskState.FAILED || task.failedAt() == null)) {
+            throw new IllegalTransitionException("Task " + task.id() + " is already " + task.state());
+        }
+        return task.edit(draft -> {
+            draft.cancelRequested = true;
+            if (task.state() != TaskState.RUNNING) {
+                draft.endClaim(TaskState.CANCELLED, now);
+            }
+        });
+    }
+
+    /** Cancels a task that newer work replaces. No user has requested this, so the committed children of the task still run. */
+    public static TaskRecord supersede(TaskRecord task, Instant now) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT, TaskState.PARKED);
+        return task.edit(draft -> draft.endClaim(TaskState.CANCELLED, now));
+    }
+
+    /** Fails a task whose time to live has expired: PENDING or RETRY_WAIT → FAILED. Called by the {@code Housekeeper}. */
+    public static TaskRecord markExpired(TaskRecord task, Instant now) {
+        String last =
+                task.failure() == null ? "" : ", last error: " + task.failure().message();
+        String message = "The time to live expired before the %s attempt (%s attempts made%s)."
+                .formatted(task.attempt() == 0 ? "first" : "next", task.attempt(), last);
+        return failWithoutAttempt(task, now, new TaskFailure(TaskFailure.Kind.EXPIRED, message, null));
+    }
+
+    /** Fails a waiting task: PENDING or RETRY_WAIT → FAILED. */
+    public static TaskRecord failWithoutAttempt(TaskRecord task, Instant now, TaskFailure failure) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
+        return task.edit(draft -> {
+            draft.failure = failure;
+            draft.endClaim(TaskState.FAILED, now);
+        });
+    }
+
+    /**
+     * Parks a task that no node can execute, for example because its arguments are unreadable: RUNNING → PARKED. Called by the
+     * worker.
+     */
+    public static TaskRecord park(TaskRecord task, Instant now, String reason) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.discardAttempt();
+            draft.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, reason, null);
+            draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
+        });
+    }
+
+    /** Restarts a task with a new set of attempts: FAILED or PARKED → PENDING. Called for an operator. */
+    public static TaskRecord retry(TaskRecord task, Instant now) {
+        requireState(task, TaskState.FAILED, TaskState.PARKED);
+        return task.edit(draft -> {
+            draft.state = TaskState.PENDING;
+            draft.dueAt = now;
+            draft.expiresAt = null;
+            draft.attemptsBefore = task.attempt();
+            draft.failures = 0;
+            draft.nodeDeaths = 0;
+            draft.failure = null;
+            draft.endedAt = null;
+            draft.cancelRequested = false;
+        });
+    }
+
+    /**
+     * Returns the record that {@link TaskStore#replaceWaiting} writes: the changed owner if the owner waits, and otherwise the new task.
+     *
+     * @param owner the task that has the idempotency key of the new task
+     */
+    public static TaskRecord replaceWaiting(TaskRecord owner, TaskRecord task) {
+
+        // A successor that was cancelled before its start passes on its predecessor, which may still run.
+        String inherited =
+                owner.isWaiting() || owner.attempt() == 0 ? owner.flow().predecessor() : null;
+        TaskFlow flow = task.flow();
+        TaskRecord next = task.withFlow(new TaskFlow(
+                flow.key(),
+                flow.priority(),
+                flow.ordered(),
+                owner.state() == TaskState.RUNNING ? owner.id() : inherited));
+        if (!owner.isWaiting()) {
+            return next;
+        }
+        return next.edit(draft -> {
+            draft.id = owner.id();
+            draft.submittedAt = owner.submittedAt();
+            draft.submittedBy = owner.submittedBy();
+            draft.claimNo = owner.claimNo();
+            // The numbers of attempts keep rising, because they distinguish an attempt from an earlier one that still
+            // runs.
+            draft.attempts.addAll(owner.attempts());
+            draft.attemptsBefore = owner.attempt();
+            draft.failedAt = owner.failedAt();
+            // After an attempt, the store applies the time to live only in RETRY_WAIT.
+            draft.state = owner.attempt() == 0 ? TaskState.PENDING : TaskState.RETRY_WAIT;
+        });
+    }
+
+    /**
+     * Skips a claimed task without calling its method: RUNNING → CANCELLED. Called by the worker.
+     */
+    public static TaskRecord skipRun(TaskRecord task, Instant now) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.discardAttempt();
+            draft.endClaim(TaskState.CANCELLED, now);
+        });
+    }
+
+    /** Changes the time at which a waiting task is due. */
+    public static TaskRecord withDueTime(TaskRecord task, Instant time) {
+        requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
+        return task.edit(draft -> draft.dueAt = time);
+    }
+
+    /** Sets the progress of the running attempt, unless the text is null. */
+    public static TaskRecord withProgress(TaskRecord task, @Nullable String text) {
+        if (text == null) {
+            return task;
+        }
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> draft.progress = text);
+    }
+
+    /** Resolves the failure on an operator's command. The state and the error stay. */
+    public static TaskRecord dismissFailure(TaskRecord task) {
+        if (task.failedAt() == null) {
+            throw new IllegalTransitionException("Task " + task + " has no unresolved failure");
+        }
+        return task.edit(draft -> draft.failedAt = null);
+    }
+
+    private static void requireState(TaskRecord task, TaskState first, TaskState... others) {
+        EnumSet<TaskState> allowed = EnumSet.of(first, others);
+        if (!allowed.contains(task.state())) {
+            throw new IllegalTransitionException(
+                    "Task " + task + " cannot make this transition; its state must be one of " + allowed);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+package org.hatask.internal.durable.submit;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiFunction;
+import org.hatask.FailedTask;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskJson;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The stored form of a {@link FailedTask}, in place of the arguments of a handler. The arguments and the exception of the failed task stay
+ * serialized, so that a node without their classes can write the snapshot. {@link FailedTask} describes the other components.
+ *
+ * @param signature the signature with which the arguments were serialized
+ */
+public record FailureSnapshot(
+        String id,
+        String task,
+        String signature,
+        @Nullable String idempotencyKey,
+        @Nullable String arguments,
+        TaskFailure failure,
+        int attempts,
+        @Nullable String node,
+        @Nullable Instant scheduledTime,
+        @Nullable String batchId,
+        Instant failedAt) {
+
+    private static final Logger log = LoggerFactory.getLogger(FailureSnapshot.class);
+
+    public FailureSnapshot {
+        // The JSON of a stored snapshot may lack any field.
+        List.of(id, task, signature, failure, failedAt).forEach(Objects::requireNonNull);
+    }
+
+    /** Returns the snapshot without the exception and, unless {@code keepArguments} is true, without the arguments. */
+    FailureSnapshot shortened(boolean keepArguments) {
+        TaskFailure withoutError = new TaskFailure(failure.kind(), failure.message(), null);
+        return new FailureSnapshot(
+                id,
+                task,
+                signature,
+                idempotencyKey,
+                keepArguments ? arguments : null,
+                withoutError,
+                attempts,
+                node,
+                scheduledTime,
+                batchId,
+                failedAt);
+    }
+
+    /**
+     * Creates the argument of a handler.
+     *
+     * @throws CodecException if the JSON is invalid
+     */
+    public static FailedTask read(String json, TaskRegistry registry, ArgumentCodec codec) {
+        return TaskJson.read(json, FailureSnapshot.class)
+                .orElseThrow(() -> new CodecException("The stored description of the failed task cannot be read", null))
+                .toFailedTask(registry, codec);
+    }
+
+    private FailedTask toFailedTask(TaskRegistry registry, ArgumentCodec codec) {
+        TaskDefinition failed = registry.find(task)
+                .filter(found -> found.signature().equals(signature))
+                .orElse(null);
+        return new FailedTask(
+                id,
+                registry.currentName(task),
+                idempotencyKey,
+                decode(
+                        failed,
+                        arguments,
+                        (type, json) -> Collections.unmodifiableList(
+                                Arrays.<@Nullable Object>asList(codec.readArguments(type, json)))),
+                FailedTask.Reason.valueOf(failure.kind().name()),
+                failure.message(),
+                decode(failed, failure.error(), (type, json) -> codec.readError(type, json, String.valueOf(node))
+                        .error()),
+                attempts,
+                node,
+                scheduledTime,
+                batchId,
+                failedAt);
+    }
+
+    /** Returns null for an unreadable value, because the handler must also run if that value has caused the failure. */
+    private <T> @Nullable T decode(
+            @Nullable TaskDefinition failed, @Nullable String json, BiFunction<TaskDefinition, byte[], T> reader) {
+        try {
+            return failed == null || json == null ? null : reader.apply(failed, json.getBytes(StandardCharsets.UTF_8));
+        } catch (CodecException e) {
+            log.debug("A value of the failed task {} cannot be read; its handler gets null", failed, e);
+            return null;
+        }
+    }
+}

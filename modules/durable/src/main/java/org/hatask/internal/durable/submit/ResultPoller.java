@@ -1,0 +1,200 @@
+package org.hatask.internal.durable.submit;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import org.hatask.HaException;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+
+/**
+ * Completes futures when durable tasks finish. A task that finishes on this node is reported immediately, and a task that another node
+ * signals as finished is read immediately. For all other tasks the store is polled in batches:
+ * ten times a second during the first ten seconds of a wait, and then once a second. Thread-safe, but only one thread at
+ * a time may call {@link #poll}.
+ */
+public final class ResultPoller {
+
+    private static final Duration FAST_POLL_PERIOD = Duration.ofSeconds(10);
+    private static final Duration SLOW_POLL_INTERVAL = Duration.ofSeconds(1);
+
+    /** How long a task may be missing before the wait fails. A task that another node submitted may become visible with a delay. */
+    private static final Duration UNKNOWN_TASK_TIMEOUT = Duration.ofSeconds(5);
+
+    private static final int SUMMARY_BATCH_SIZE = 500;
+
+    /** How many finished tasks are loaded together, with their arguments and results. */
+    private static final int LOAD_BATCH_SIZE = 16;
+
+    private final TaskStore store;
+    private final Executor callbacks;
+    private final LongSupplier nanoTime;
+    private final Map<String, List<ResultWait>> waitsByTaskId = new ConcurrentHashMap<>();
+    private final Set<String> signalledIds = ConcurrentHashMap.newKeySet();
+    private long nextSlowPollNanos;
+    private volatile boolean closed;
+
+    /** @param notified whether the completion was passed to the callback executor, which may run the completion much later */
+    private record ResultWait(CompletableFuture<TaskRecord> future, long sinceNanos, AtomicBoolean notified) {}
+
+    /** @param callbacks completes the futures, because the application may attach blocking callbacks to them */
+    public ResultPoller(TaskStore store, Executor callbacks, LongSupplier nanoTime) {
+        this.store = store;
+        this.callbacks = callbacks;
+        this.nanoTime = nanoTime;
+        this.nextSlowPollNanos = nanoTime.getAsLong();
+    }
+
+    /**
+     * Returns a future that completes when the task reaches a final state or is PARKED, which only an operator can end. The future
+     * fails if the store has no such task.
+     */
+    public CompletableFuture<TaskRecord> register(String taskId) {
+        CompletableFuture<TaskRecord> future = new CompletableFuture<>();
+        ResultWait wait = new ResultWait(future, nanoTime.getAsLong(), new AtomicBoolean());
+        waitsByTaskId.compute(taskId, (id, known) -> {
+            List<ResultWait> taskWaits = known == null ? new CopyOnWriteArrayList<>() : known;
+            taskWaits.add(wait);
+            return taskWaits;
+        });
+        future.whenComplete((record, error) -> waitsByTaskId.computeIfPresent(taskId, (id, taskWaits) -> {
+            taskWaits.remove(wait);
+            return taskWaits.isEmpty() ? null : taskWaits;
+        }));
+        if (closed) {
+            future.completeExceptionally(stoppedException());
+        }
+        return future;
+    }
+
+    /** Completes the futures of this task if the task has finished. */
+    public void notifyWaiters(TaskRecord record) {
+        if (hasFinished(record)) {
+            waitsByTaskId
+                    .getOrDefault(record.id(), List.of())
+                    .forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
+        }
+    }
+
+    public static boolean hasFinished(TaskRecord record) {
+        return record.state().isFinal() || record.state() == TaskState.PARKED;
+    }
+
+    private void notifyWaiters(ResultWait wait, Consumer<CompletableFuture<TaskRecord>> completion) {
+        if (wait.notified().compareAndSet(false, true)) {
+            boolean submitted = false;
+            try {
+                callbacks.execute(() -> completion.accept(wait.future()));
+                submitted = true;
+            } finally {
+                wait.notified().set(submitted);
+            }
+        }
+    }
+
+    /** Records that another node has signalled the task as finished. Returns whether {@link #readSignalled} should follow. */
+    public boolean onSignal(String taskId) {
+        return waitsByTaskId.containsKey(taskId) && signalledIds.add(taskId);
+    }
+
+    /** Reads the signalled tasks, and completes the futures of those that have finished. Any thread may call this method. */
+    public void readSignalled() {
+        List<String> ids = signalledIds.stream().filter(signalledIds::remove).toList();
+        for (int from = 0; from < ids.size(); from += LOAD_BATCH_SIZE) {
+            store.find(ids.subList(from, Math.min(ids.size(), from + LOAD_BATCH_SIZE)))
+                    .forEach(this::notifyWaiters);
+        }
+    }
+
+    /** Reads the states of the awaited tasks, and completes the futures of those that have finished. */
+    public void poll() {
+        if (waitsByTaskId.isEmpty()) {
+            return;
+        }
+        long now = nanoTime.getAsLong();
+        boolean includesOldWaits = now - nextSlowPollNanos >= 0;
+        if (includesOldWaits) {
+            nextSlowPollNanos = now + SLOW_POLL_INTERVAL.toNanos();
+        }
+        List<String> ids = waitsByTaskId.entrySet().stream()
+                .filter(entry -> entry.getValue().stream()
+                        .anyMatch(wait -> !wait.notified().get() && (includesOldWaits || isRecent(wait, now))))
+                .map(Map.Entry::getKey)
+                .toList();
+        for (int from = 0; from < ids.size(); from += SUMMARY_BATCH_SIZE) {
+            poll(ids.subList(from, Math.min(ids.size(), from + SUMMARY_BATCH_SIZE)), now);
+        }
+    }
+
+    private static boolean isRecent(ResultWait wait, long now) {
+        return now - wait.sinceNanos() < FAST_POLL_PERIOD.toNanos();
+    }
+
+    private void poll(Collection<String> ids, long now) {
+        Map<String, TaskRecord> found =
+                store.summaries(ids).stream().collect(Collectors.toMap(TaskRecord::id, Function.identity()));
+        List<String> finished = new ArrayList<>();
+        for (String id : ids) {
+            TaskRecord summary = found.get(id);
+            if (summary == null) {
+                failUnknown(id, now);
+            } else if (hasFinished(summary)) {
+                finished.add(id);
+            }
+        }
+        for (int from = 0; from < finished.size(); from += LOAD_BATCH_SIZE) {
+            Set<String> missing =
+                    new HashSet<>(finished.subList(from, Math.min(finished.size(), from + LOAD_BATCH_SIZE)));
+            for (TaskRecord task : store.find(List.copyOf(missing))) {
+                missing.remove(task.id());
+                notifyWaiters(task);
+            }
+            // The summary existed, so a missing record was deleted or is unreadable. Waiting longer would not help.
+            missing.forEach(id -> waitsByTaskId.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
+        }
+    }
+
+    private void failUnknown(String id, long now) {
+        for (ResultWait wait : waitsByTaskId.getOrDefault(id, List.of())) {
+            if (now - wait.sinceNanos() >= UNKNOWN_TASK_TIMEOUT.toNanos()) {
+                fail(wait, id);
+            }
+        }
+    }
+
+    private void fail(ResultWait wait, String id) {
+        notifyWaiters(
+                wait,
+                future -> future.completeExceptionally(new HaException("Durable task " + id
+                        + " was not found. The id is unknown, the task was deleted after its retention, or its record cannot be"
+                        + " read. The log lists unreadable records.")));
+    }
+
+    /** Fails all current and future waits. The tasks themselves are not affected. */
+    public void close() {
+        closed = true;
+        List<ResultWait> remaining = new ArrayList<>();
+        waitsByTaskId.values().forEach(remaining::addAll);
+        remaining.forEach(wait -> notifyWaiters(wait, future -> future.completeExceptionally(stoppedException())));
+    }
+
+    private static HaException stoppedException() {
+        return new HaException(
+                "This node is stopping and no longer waits for the result. The durable task is not affected. Call "
+                        + "HaTasks.result(…) on another node to get the result.");
+    }
+}

@@ -1,0 +1,129 @@
+package org.hatask.internal.durable.submit;
+
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.hatask.HaException;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.util.ClassUtils;
+import reactor.util.context.ContextView;
+
+/**
+ * Ties writes to the application's transaction on the calling thread. This class works without spring-tx, which is optional. The parts
+ * that need spring-tx are in {@link TransactionScope}.
+ *
+ * <p>A task that is submitted in a transaction must run only if that transaction commits. A task store that cannot join the transaction
+ * is therefore written after the commit.
+ */
+public final class Transaction {
+
+    private static final Logger log = LoggerFactory.getLogger(Transaction.class);
+
+    private static final boolean SPRING_TX_PRESENT = ClassUtils.isPresent(
+            "org.springframework.transaction.support.TransactionSynchronizationManager",
+            Transaction.class.getClassLoader());
+
+    /** How a transaction ended. A rollback to a savepoint is a rollback for everything after the savepoint. */
+    public enum Completion {
+        COMMITTED,
+        ROLLED_BACK,
+        UNKNOWN
+    }
+
+    private Transaction() {}
+
+    /** Returns the post-processor that adds a {@link TransactionObserver} to the application's transaction managers. */
+    public static BeanPostProcessor postProcessor() {
+        return SPRING_TX_PRESENT ? TransactionObserver.postProcessor() : new BeanPostProcessor() {};
+    }
+
+    /** Returns whether the calling thread is in a transaction that has not completed yet. */
+    public static boolean isOpen() {
+        return SPRING_TX_PRESENT && TransactionScope.isOpen();
+    }
+
+    /** Returns whether the calling thread is in an open transaction that is not read-only. */
+    public static boolean isWriting() {
+        return SPRING_TX_PRESENT && TransactionScope.isWriting();
+    }
+
+    /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
+    public static boolean isWriting(ContextView context) {
+        return SPRING_TX_PRESENT && TransactionScope.isWriting(context);
+    }
+
+    /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */
+    public static void onCompletion(Consumer<Completion> action) {
+        if (isOpen()) {
+            TransactionScope.onCompletion(action);
+        } else {
+            action.accept(Completion.COMMITTED);
+        }
+    }
+
+    /** Returns the value for this key in the open transaction. A savepoint, or a rollback to one, starts with no values. */
+    public static <T> T sinceLastSavepoint(Object key, Class<T> type, Supplier<T> newValue) {
+        return type.cast(TransactionScope.sinceLastSavepoint(key, newValue));
+    }
+
+    /**
+     * Writes to the task store after the open transaction has committed, and never otherwise. A failure is logged and thrown to the
+     * caller of the commit.
+     *
+     * @param change describes the write, such as "the submission of task mail n1-d7"
+     * @param notWritten receives the reason if the write is not made, or fails
+     */
+    public static void writeAfterCommit(String change, Runnable write, Consumer<RuntimeException> notWritten) {
+        onCompletion(completion -> {
+            switch (completion) {
+                case COMMITTED -> {
+                    try {
+                        write.run();
+                    } catch (RuntimeException e) {
+                        log.error(
+                                "Could not store {} after its transaction committed. The application's own changes are "
+                                        + "committed, but this change of the task store may be lost and is not retried. When the "
+                                        + "cause is fixed, repeat only this submission or schedule change, not the transaction.",
+                                change,
+                                e);
+                        notWritten.accept(e);
+                        throw e;
+                    }
+                }
+                case ROLLED_BACK -> notWritten.accept(rollbackException(change));
+                case UNKNOWN -> {
+                    String message = "Discarded " + change + ", because the outcome of its transaction is unknown."
+                            + " Check whether the transaction committed, and if so repeat the operation.";
+                    log.error(message);
+                    notWritten.accept(new HaException(message));
+                }
+            }
+        });
+    }
+
+    /**
+     * Returns the task with the same name and idempotency key that already waits for the commit of the open
+     * transaction. If there is none, registers and returns the given task.
+     */
+    public static TaskRecord registerUnlessDuplicate(TaskRecord task) {
+        return TransactionScope.registerUnlessDuplicate(task);
+    }
+
+    public static RuntimeException rollbackException(String change) {
+        return new HaException("Discarded " + change + ", because its transaction was rolled back.");
+    }
+
+    /** Logs a failed write if the calling thread is in a transaction callback whose exceptions do not reach the application. */
+    public static void logIfSwallowed(String change, RuntimeException failure) {
+        if (SPRING_TX_PRESENT && TransactionScope.swallowsExceptions()) {
+            log.error(
+                    "Could not store {} in a transaction callback, where Spring hides the exception from the "
+                            + "application. The write is not retried; the application must repeat the call when the cause "
+                            + "is fixed.",
+                    change,
+                    failure);
+        }
+    }
+}

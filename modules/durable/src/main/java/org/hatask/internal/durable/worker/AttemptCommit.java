@@ -1,0 +1,111 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.function.Supplier;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.JournalStore.Entry;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.submit.Transaction;
+import org.hatask.internal.execute.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Collects the checkpoints and the success that an attempt records in one transaction. They are written just before the commit, so that
+ * the row of the task is locked only briefly. The thread of the transaction owns the instance.
+ */
+final class AttemptCommit {
+
+    record Success(Outcome.Succeeded outcome, TaskRecord record) {}
+
+    private enum State {
+        OPEN,
+        WRITTEN,
+        ENDED
+    }
+
+    /** The latest checkpoint between two savepoints. */
+    private static final class Saved {
+        private @Nullable Entry checkpoint;
+    }
+
+    private final ClaimedTask claimed;
+    private final JournalStore.TaskTransaction transaction;
+    private final Thread thread = Thread.currentThread();
+    private final Deque<Saved> checkpoints = new ArrayDeque<>();
+    private Supplier<@Nullable Success> successAtCommit = () -> null;
+    private @Nullable Success success;
+    private State state = State.OPEN;
+
+    AttemptCommit(ClaimedTask claimed, JournalStore.TaskTransaction transaction) {
+        this.claimed = claimed;
+        this.transaction = transaction;
+    }
+
+    void saveCheckpoint(Entry checkpoint) {
+        Saved saved = Transaction.sinceLastSavepoint(this, Saved.class, () -> {
+            Saved created = new Saved();
+            transaction.onCompletion(committed -> dropUnless(committed, created));
+            // The innermost transaction may be another one, on another data source.
+            Transaction.onCompletion(end -> dropUnless(end == Transaction.Completion.COMMITTED, created));
+            return created;
+        });
+        saved.checkpoint = checkpoint;
+        checkpoints.removeLastOccurrence(saved);
+        checkpoints.add(saved);
+    }
+
+    private void dropUnless(boolean committed, Saved saved) {
+        if (!committed) {
+            checkpoints.removeLastOccurrence(saved);
+        }
+    }
+
+    /** Drops the checkpoints if the calling thread has suspended this transaction, and has committed a later checkpoint meanwhile. */
+    void onOtherCheckpoint() {
+        if (thread == Thread.currentThread()) {
+            checkpoints.clear();
+        }
+    }
+
+    @Nullable
+    Entry checkpoint() {
+        return checkpoints.isEmpty() ? null : checkpoints.getLast().checkpoint;
+    }
+
+    void succeed(Supplier<@Nullable Success> atCommit) {
+        successAtCommit = atCommit;
+    }
+
+    /** Returns the success that was written, or null. */
+    @Nullable
+    Success success() {
+        return success;
+    }
+
+    /** Writes to the transaction, and throws if the transaction must not commit. */
+    void write() {
+        if (state != State.OPEN) {
+            return;
+        }
+        state = State.WRITTEN;
+        success = successAtCommit.get();
+        boolean held = success == null
+                ? transaction.keepClaim(claimed.record(), checkpoint())
+                : transaction.storeSuccess(success.record());
+        if (!held) {
+            throw new TaskStoreException(
+                    "The transaction of task " + claimed
+                            + " is rolled back, because the task was cancelled or this attempt was superseded. Stop the attempt.",
+                    null);
+        }
+    }
+
+    /** Returns whether {@link #write} has run, and prevents a later write, which would follow a rollback to a savepoint. */
+    boolean end() {
+        boolean written = state == State.WRITTEN;
+        state = State.ENDED;
+        return written;
+    }
+}

@@ -1,0 +1,318 @@
+package org.hatask.internal.durable.worker;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import org.hatask.HaException;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.JournalStore.Entry;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.submit.OnFailure;
+import org.hatask.internal.durable.submit.Transaction;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Children;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.Outcome;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.MDC;
+import org.springframework.util.function.SingletonSupplier;
+
+/**
+ * Stores the progress and the checkpoints of a running attempt. The {@link TaskWorker} writes progress periodically. A checkpoint or
+ * success in a transaction goes to the {@link AttemptCommit} of that transaction. Any other checkpoint is written immediately. Thread-safe.
+ *
+ * <p>Progress is a text for operators. A checkpoint is a value from which a later attempt continues. The task sets both through its
+ * {@code TaskContext}.
+ */
+public final class AttemptJournal implements Journal {
+
+    /** How long the last checkpoint of an interrupted attempt waits for the store. */
+    private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
+
+    /** A task with this many interruptions fails after a lost commit, because the commit itself may break the connection each time. */
+    private static final int MAX_INTERRUPTIONS = 3;
+
+    private final ClaimedTask claimed;
+    private final JournalWriter writer;
+    private final JournalStore store;
+    private final OutcomeRules rules;
+    private final ArgumentCodec codec;
+    private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
+    private volatile @Nullable Children staging;
+    private volatile @Nullable String traceId;
+
+    /** The open transactions on the store's data source, by their identity. */
+    private final Map<Object, AttemptCommit> commits = new ConcurrentHashMap<>();
+
+    /** The checkpoints that wait for the commit of a transaction on another data source. */
+    private final Map<Thread, Entry> deferred = new ConcurrentHashMap<>();
+
+    /** Supplies the committed checkpoint, and reads it only if this attempt has not written it. */
+    private volatile Supplier<Optional<Entry>> stored;
+
+    private volatile AttemptCommit.@Nullable Success success;
+    private volatile boolean lostLastCommit;
+
+    AttemptJournal(
+            ClaimedTask claimed, JournalWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
+        this.rules = rules;
+        this.stored = SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
+        this.claimed = claimed;
+        this.writer = writer;
+        this.store = store;
+        this.codec = codec;
+    }
+
+    public TaskRecord record() {
+        return claimed.record();
+    }
+
+    /** Makes each checkpoint include the children that were submitted before it. */
+    public void stageWith(Children children) {
+        staging = children;
+    }
+
+    /** Reads the trace id from the log context, into which every tracer of Spring Boot puts the id. */
+    @Override
+    public void onStart() {
+        traceId = MDC.get("traceId");
+    }
+
+    /** Adds the trace id, if there is one, to the running attempt of the record. */
+    TaskRecord withTraceId(TaskRecord record) {
+        String id = traceId;
+        return id == null ? record : record.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(id)));
+    }
+
+    @Override
+    public Optional<Instant> scheduledTime() {
+        return claimed.record().scheduledTime();
+    }
+
+    @Override
+    public boolean holdsLimit() {
+        return claimed.holdsLimit();
+    }
+
+    @Override
+    public void progress(String text) {
+        claimed.setProgress(text);
+    }
+
+    @Override
+    public boolean guardTransaction() {
+        return joinTransaction() != null;
+    }
+
+    private @Nullable AttemptCommit joinTransaction() {
+        JournalStore.TaskTransaction transaction = store.currentTransaction();
+        if (transaction == null) {
+            return null;
+        }
+        return commits.computeIfAbsent(transaction.identity(), identity -> {
+            AttemptCommit commit = new AttemptCommit(claimed, transaction);
+            transaction.beforeCommit(commit::write);
+            transaction.onCompletion(committed -> {
+                commits.remove(identity);
+                lostLastCommit = !committed && transaction.hasLostConnection();
+                onCompletion(commit, committed);
+            });
+            return commit;
+        });
+    }
+
+    private void onCompletion(AttemptCommit commit, boolean committed) {
+        boolean written = commit.end();
+        Entry checkpoint = commit.checkpoint();
+        if (committed && commit.success() != null) {
+            success = commit.success();
+        } else if (committed && checkpoint != null) {
+            if (written) {
+                onStored(checkpoint);
+            } else {
+                storeNow(checkpoint);
+            }
+        } else if (written && !committed) {
+            // The database may have committed although the commit threw.
+            stored = SingletonSupplier.of(() -> {
+                store.awaitCommit(claimed.record());
+                return store.checkpoint(claimed.record());
+            });
+        }
+    }
+
+    @Override
+    public void succeedWithTransaction(Outcome.Succeeded outcome, Runnable lastCheck) {
+        Objects.requireNonNull(joinTransaction()).succeed(() -> {
+            TaskRecord running = Transitions.withProgress(claimed.record(), claimed.progress());
+            TaskRecord succeeded = rules.step(claimed, outcome, null).apply(running);
+            lastCheck.run();
+            return new AttemptCommit.Success(outcome, succeeded);
+        });
+    }
+
+    @Override
+    public Outcome.@Nullable Succeeded committedSuccess() {
+        return success == null ? null : success.outcome();
+    }
+
+    /** Returns the record of the success that a transaction has committed, or null. */
+    @Nullable
+    TaskRecord committedRecord() {
+        return success == null ? null : success.record();
+    }
+
+    /** Turns the failure after a broken commit into an interruption. If the success was committed, the store rejects either outcome. */
+    @Nullable
+    Outcome excuseLostCommit(@Nullable Outcome outcome) {
+        TaskRecord task = claimed.record();
+        boolean runsAgain = lostLastCommit
+                && outcome instanceof Outcome.Failed
+                && task.rerunsOnNodeLoss()
+                && task.attempts().stream()
+                                .filter(TaskAttempt::wasInterruptedOrLost)
+                                .count()
+                        < MAX_INTERRUPTIONS;
+        return runsAgain ? Outcome.Unknown.interrupted("the database connection broke during the commit") : outcome;
+    }
+
+    /** Returns the checkpoint of the calling thread's transaction, or else the committed one. */
+    Optional<Entry> latestCheckpoint() {
+        return Optional.ofNullable(store.currentTransaction())
+                .map(transaction -> commits.get(transaction.identity()))
+                .map(AttemptCommit::checkpoint)
+                .or(() -> Optional.ofNullable(deferred.get(Thread.currentThread())))
+                .or(() -> TaskStoreOutage.outlast(stored, () -> false));
+    }
+
+    @Override
+    public int checkpointChildren() {
+        return claimed.record().attempt() == 1
+                ? 0
+                : latestCheckpoint().map(Entry::children).orElse(0);
+    }
+
+    @Override
+    public <T> Optional<T> checkpoint(Class<T> type) {
+        String json = latestCheckpoint().map(Entry::text).orElse(null);
+        if (json == null) {
+            return Optional.empty();
+        }
+        try {
+            return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
+        } catch (CodecException e) {
+            throw new HaException(String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    @Override
+    @SuppressWarnings("ConstantValue") // The task may be compiled without a null checker.
+    public void saveCheckpoint(Object value) {
+        if (value == null) {
+            throw new IllegalArgumentException("Task " + claimed
+                    + " tried to save null as its checkpoint. Save a value from which the next attempt can continue.");
+        }
+        String json;
+        try {
+            json = new String(codec.writeCheckpoint(claimed.task(), value), StandardCharsets.UTF_8);
+        } catch (CodecException e) {
+            throw new TaskStoreException(String.valueOf(e.getMessage()), e);
+        }
+        if (!store.fits(json)) {
+            throw new TaskStoreException(
+                    "The checkpoint of task " + claimed + " is too large for the task store: " + json.length()
+                            + " characters of JSON. Store the data elsewhere and save a reference as the checkpoint.",
+                    null);
+        }
+        // A task that runs in a loop may have no other way to notice the interrupt.
+        if (Thread.currentThread().isInterrupted() && savedAfterInterrupt.getAndSet(true)) {
+            throw new TaskStoreException(
+                    "Task " + claimed + " was interrupted and has already saved its last checkpoint. Stop the attempt.",
+                    new InterruptedException());
+        }
+        Children children = staging;
+        Entry checkpoint = new Entry(
+                claimed.record(), JournalStore.Kind.CHECKPOINT, json, children == null ? 0 : children.flush());
+        AttemptCommit commit = joinTransaction();
+        if (commit != null) {
+            commit.saveCheckpoint(checkpoint);
+        } else if (Transaction.isWriting()) {
+            storeAfterCommit(checkpoint);
+        } else {
+            storeNow(checkpoint);
+        }
+    }
+
+    private void storeAfterCommit(Entry checkpoint) {
+        deferred.put(Thread.currentThread(), checkpoint);
+        Transaction.onCompletion(completion -> {
+            if (deferred.remove(Thread.currentThread(), checkpoint) && completion == Transaction.Completion.COMMITTED) {
+                storeNow(checkpoint);
+            }
+        });
+    }
+
+    private void storeNow(Entry checkpoint) {
+        boolean written;
+        try {
+            written = await(writer.write(checkpoint));
+        } catch (InterruptedException | TimeoutException e) {
+            Thread.currentThread().interrupt();
+            throw new TaskStoreException(
+                    "Task " + claimed
+                            + " was interrupted while its checkpoint was written. The checkpoint may not be stored.",
+                    e);
+        } catch (ExecutionException e) {
+            throw e.getCause() instanceof TaskStoreException storeFailure
+                    ? storeFailure
+                    : new TaskStoreException(
+                            "The checkpoint of task " + claimed + " could not be stored", e.getCause());
+        }
+        if (!written) {
+            throw new TaskStoreException(
+                    "The checkpoint of task " + claimed
+                            + " is not stored, because this attempt was superseded. Stop the attempt.",
+                    null);
+        }
+        onStored(checkpoint);
+    }
+
+    private void onStored(Entry checkpoint) {
+        stored = () -> Optional.of(checkpoint);
+        commits.values().forEach(AttemptCommit::onOtherCheckpoint);
+    }
+
+    /** Waits for the write, but only briefly after an interrupt. Keeps the interrupt flag. */
+    private static <T> T await(Future<T> pendingWrite)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        try {
+            return pendingWrite.get();
+        } catch (InterruptedException e) {
+            try {
+                return pendingWrite.get(LAST_CHECKPOINT_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+            } finally {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Returns {@link OnFailure#skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */
+    public static boolean currentTaskSkipsDefault() {
+        return Journal.current() instanceof AttemptJournal journal
+                && OnFailure.skipsDefault(journal.record().onFailure());
+    }
+}

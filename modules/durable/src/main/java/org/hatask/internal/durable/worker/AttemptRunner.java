@@ -1,0 +1,464 @@
+package org.hatask.internal.durable.worker;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import org.hatask.BatchResult;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.RecordedCall;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.submit.FailureSnapshot;
+import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Trace;
+import org.hatask.internal.supervision.FirstError;
+import org.hatask.internal.supervision.Supervised;
+import org.hatask.internal.supervision.Timeouts;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Executes each {@link ClaimedTask}. The runner submits the attempt to the executor, and stores the outcome.
+ * Each of these phases runs on the thread that completed the previous phase, and ends
+ * with a state transition in {@link ClaimedTasks}. Thread-safe.
+ *
+ * <p>A <em>step</em> is a function that derives the next record of a task from its current record. The <em>final change</em> is the
+ * step that ends the claim. A task is parked until an operator retries it when too many nodes have died while executing it; this number
+ * is the <em>poison limit</em>.
+ */
+public final class AttemptRunner {
+
+    private static final Logger log = LoggerFactory.getLogger(AttemptRunner.class);
+
+    /** How long an attempt may ignore the interrupt at its timeout before the attempt is recorded as timed out. */
+    private static final Duration TIMEOUT_GRACE = Duration.ofSeconds(2);
+
+    private final TaskStore store;
+    private final WorkerLease lease;
+    private final ClaimedTasks claimedTasks;
+    private final DurableDependencies dependencies;
+    private final TaskExecutor executor;
+    private final ArgumentCodec codec;
+    private final TaskRegistry registry;
+    private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
+    private final BiFunction<TaskDefinition, String, BatchResult> batchResults;
+    private final Duration pollInterval;
+    private final LongSupplier nanoTime;
+    private final Consumer<TaskRecord> onWritten;
+    private final Consumer<ClaimedTask> onCapacity;
+    private final OutcomeRules rules;
+    private final ChangeWriter changeWriter;
+    private final JournalWriter journalWriter;
+    private final Consumer<TaskChange> onStored;
+    private final LongAdder supersededOutcomes = new LongAdder();
+    private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
+
+    /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
+    private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
+
+    /**
+     * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK poison limit},
+     * because a task may have caused the failure.
+     */
+    private enum StopReason {
+        NONE,
+        SHUTDOWN,
+        ENGINE_FAILURE
+    }
+
+    /**
+     * Stops the engine after an unexpected error between two phases of a task. The task would otherwise stay claimed forever, under a
+     * lease that is still renewed.
+     */
+    private final FirstError errors = new FirstError("the bookkeeping of a durable task");
+
+    /**
+     * @param replacementStep returns the step to store instead of calling the method, or null
+     * @param batchResults reads the argument of a {@code then} task
+     * @param onWritten receives the record after the final change of a claim, on a writer's thread
+     * @param onCapacity receives a task when it frees its slot, and again when its claim has ended, on any thread
+     */
+    AttemptRunner(
+            TaskStore store,
+            TaskChanges writer,
+            WorkerLease lease,
+            ClaimedTasks claimedTasks,
+            DurableDependencies dependencies,
+            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
+            BiFunction<TaskDefinition, String, BatchResult> batchResults,
+            Duration pollInterval,
+            LongSupplier nanoTime,
+            Consumer<TaskRecord> onWritten,
+            Consumer<ClaimedTask> onCapacity) {
+        this.store = store;
+        this.lease = lease;
+        this.claimedTasks = claimedTasks;
+        this.dependencies = dependencies;
+        this.executor = dependencies.executor();
+        this.codec = dependencies.codec();
+        this.registry = dependencies.registry().get();
+        this.replacementStep = replacementStep;
+        this.batchResults = batchResults;
+        this.pollInterval = pollInterval;
+        this.nanoTime = nanoTime;
+        this.onWritten = onWritten;
+        this.onCapacity = onCapacity;
+        this.rules = new OutcomeRules(
+                store, codec, registry, () -> dependencies.cluster().view().members());
+        this.onStored = writer.onStored();
+        this.journalWriter = new JournalWriter(store.journal());
+        this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
+    }
+
+    /** Starts all waiting tasks for which there is a slot. */
+    void startWaitingTasks() {
+        for (ClaimedTask next = claimedTasks.assignSlot(); next != null; next = claimedTasks.assignSlot()) {
+            try {
+                start(next);
+            } catch (Error e) {
+                errors.report(e);
+            }
+        }
+    }
+
+    public Supervised errors() {
+        return errors;
+    }
+
+    /** Runs the next phase of a task when the future completes, and reports an exception of that phase. */
+    private <T> void whenComplete(CompletableFuture<T> future, BiConsumer<T, @Nullable Throwable> nextPhase) {
+        future.whenComplete((value, error) -> {
+            try {
+                nextPhase.accept(value, error);
+            } catch (RuntimeException | Error e) {
+                errors.report(e);
+            }
+        });
+    }
+
+    /** Returns whether this node would start an attempt of the task now. */
+    boolean admits(TaskDefinition task) {
+        return !failedByShutdown.contains(task.name()) && executor.admits(task, partition(task));
+    }
+
+    /** Returns the partition of a durable task. The index is always 0, because groups with several partitions cannot have durable tasks. */
+    static Partition partition(TaskDefinition task) {
+        return task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), 0);
+    }
+
+    /** Returns the epoch for a new attempt. The epoch is 0 unless the task has the role MASTER and this node is the master. */
+    long epoch(TaskDefinition task) {
+        return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
+    }
+
+    private void start(ClaimedTask claimed) {
+        TaskDefinition task = claimed.task();
+        long epoch = epoch(task);
+        // A MASTER task needs the mastership under which it was claimed.
+        boolean hasRole =
+                task.role() != Role.MASTER || epoch != 0 && claimed.record().epoch() == epoch;
+        if (!lease.isHeldBy(claimed.worker())) {
+            finish(claimed, this::releaseNow);
+        } else if (!hasRole || !admits(task)) {
+            finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
+        } else {
+            execute(claimed, epoch);
+        }
+    }
+
+    /** Submits the attempt of a RUNNING record, unless the lease was lost, the task was cancelled or the node has started to stop. */
+    private void execute(ClaimedTask claimed, long epoch) {
+        TaskRecord record = claimed.record();
+        UnaryOperator<TaskRecord> replacement;
+        try {
+            replacement = replacementStep.apply(record);
+        } catch (RuntimeException e) {
+            log.warn(
+                    "Task {} could not be started and returns to the task store to run later: {}",
+                    claimed,
+                    e.getMessage());
+            replacement = this::releaseNow;
+        }
+        if (replacement != null) {
+            finish(claimed, replacement);
+            return;
+        }
+        TaskDefinition task = claimed.task().asRun();
+        long timeout = task.timeout().toNanos();
+        RecordedCall call = RecordedCall.of(record);
+        long deadline = nanoTime.getAsLong() + timeout;
+        Attempt attempt = new Attempt(
+                task,
+                record.id(),
+                record.attempt(),
+                partition(task),
+                epoch,
+                deadline,
+                record.submittedBy(),
+                call.context(),
+                Trace.NONE);
+        if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
+            finish(claimed, this::releaseNow);
+            return;
+        }
+        AttemptJournal journal = new AttemptJournal(claimed, journalWriter, store.journal(), codec, rules);
+        CompletableFuture<Outcome> outcome;
+        try {
+            outcome = executor.submit(attempt, () -> readArguments(task, record, call.arguments()), journal);
+        } catch (RuntimeException | Error e) {
+            log.error(
+                    "Task {} could not be submitted to the executor. The task returns to the task store to run later",
+                    claimed,
+                    e);
+            finish(claimed, this::releaseNow);
+            return;
+        }
+        CompletableFuture<Outcome> awaited = outcome.copy();
+        // An exclusive task and a task that holds a limit are awaited until they end.
+        // Otherwise the next task could overlap a method that ignores its interrupt.
+        if (!record.isExclusive() && !claimed.holdsLimit() && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
+            Timeouts.completeAfter(
+                    awaited,
+                    new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
+                    timeout + TIMEOUT_GRACE.toNanos());
+        }
+        whenComplete(awaited, (result, error) -> {
+            TaskRecord committed = journal.committedRecord();
+            if (committed != null) {
+                finishCommitted(claimed, committed);
+                return;
+            }
+            Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
+            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.excuseLostCommit(result), error);
+            // A success stores no trace id, which keeps the usual record small.
+            finish(
+                    claimed,
+                    result instanceof Outcome.Succeeded ? step : running -> step.apply(journal.withTraceId(running)),
+                    thrown);
+            startWaitingTasks();
+        });
+    }
+
+    private @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
+        if (record.isThenTask()) {
+            return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(task, json)};
+        }
+        return record.failureOf() != null
+                ? new Object[] {FailureSnapshot.read(json, registry, codec)}
+                : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Returns the final change of the record for an outcome. Serializing a result or an exception runs application code, which may throw.
+     */
+    private UnaryOperator<TaskRecord> finalStep(
+            ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
+        if (stopReason.get() != StopReason.NONE
+                && outcome instanceof Outcome.Failed failed
+                && failed.mayBeCausedByShutdown()) {
+            failedByShutdown.add(claimed.task().name());
+            String type = failed.error().getClass().getName();
+            return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
+        }
+        boolean interrupted = outcome instanceof Outcome.Cancelled
+                || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
+        if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
+            return rules.lostStep("The HA engine of the executing node failed.");
+        }
+        if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
+            claimed.markOutOfMemory();
+        }
+        try {
+            return rules.step(claimed, outcome, error);
+        } catch (RuntimeException | Error e) {
+            log.error(
+                    "The outcome of task {} cannot be serialized; it is recorded as unknown. The task may have "
+                            + "run; check its effects",
+                    claimed,
+                    e);
+            return rules.step(claimed, null, e);
+        }
+    }
+
+    private TaskRecord releaseNow(TaskRecord record) {
+        return Transitions.release(record, store.now());
+    }
+
+    private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        finish(claimed, step, null);
+    }
+
+    /**
+     * Frees the slot of the task and queues its final change.
+     *
+     * @param thrown the exception of the task's method, for the log; null if there is none
+     */
+    private void finish(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+        claimedTasks.finish(claimed);
+        writeFinalChange(claimed, step, thrown);
+        onCapacity.accept(claimed);
+    }
+
+    /** Finishes a task whose own transaction has written the final change. */
+    private void finishCommitted(ClaimedTask claimed, TaskRecord succeeded) {
+        claimedTasks.finish(claimed);
+        onStored.accept(new TaskChange(claimed.record(), succeeded));
+        claimed.setRecord(succeeded);
+        remove(claimed, WriteResult.WRITTEN, null);
+        startWaitingTasks();
+    }
+
+    /** Releases a FINISHING task that was never started, so that any node can claim the task. */
+    void release(ClaimedTask claimed) {
+        // A suspect may be released once for each other suspect, and must not wait behind the backlog each time.
+        writeFinalChange(
+                claimed, task -> Transitions.release(task, task.nodeDeaths() > 0 ? task.dueAt() : store.now()), null);
+    }
+
+    private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
+        TaskRecord before = claimed.record();
+        String progress = claimed.progress();
+        UnaryOperator<TaskRecord> change = record -> step.apply(Transitions.withProgress(record, progress));
+        whenComplete(changeWriter.change(claimed, change), (result, error) -> {
+            try {
+                if (result == WriteResult.WRITTEN) {
+                    FailureLog.logIfFailed(before, claimed.record(), thrown);
+                }
+                remove(claimed, result, error);
+            } finally {
+                startWaitingTasks();
+            }
+        });
+    }
+
+    /**
+     * Stops tracking the task and reports the result of its final change.
+     *
+     * @param result null if the write failed with {@code error}
+     */
+    private void remove(ClaimedTask claimed, @Nullable WriteResult result, @Nullable Throwable error) {
+        claimedTasks.remove(claimed, result == WriteResult.WRITTEN);
+        onCapacity.accept(claimed);
+        if (result == WriteResult.WRITTEN) {
+            onWritten.accept(claimed.record());
+        } else if (error != null) {
+            log.error(
+                    "The final state of task {} could not be stored; the task will be recovered later, and may "
+                            + "then run again",
+                    claimed,
+                    error);
+        } else if (claimed.attempt() != null) {
+            supersededOutcomes.increment();
+            log.info(
+                    "The outcome of task {} is dropped, because this node's claim on the task has ended. The task"
+                            + " may run again on another node",
+                    claimed);
+        } else {
+            log.debug("The claim on task {} ended before the task started", claimed);
+        }
+    }
+
+    /** Returns how many outcomes were dropped because their claim had ended. */
+    public long supersededOutcomes() {
+        return supersededOutcomes.sum();
+    }
+
+    void cancel(ClaimedTask claimed, String reason) {
+        Attempt attempt = claimed.attempt();
+        if (attempt != null) {
+            executor.cancel(attempt.taskId(), attempt.number(), reason);
+        }
+    }
+
+    void recordShutdown() {
+        stopReason.compareAndSet(StopReason.NONE, StopReason.SHUTDOWN);
+    }
+
+    /** Returns whether this node is shutting down, so that a loss of the attempt does not count towards the poison limit. */
+    boolean isExcusedByShutdown(ClaimedTask claimed) {
+        Attempt attempt = claimed.attempt();
+        // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
+        return stopReason.get() == StopReason.SHUTDOWN && (attempt == null || !executor.isExitingJvm(attempt));
+    }
+
+    /** Records that the engine has failed. Attempts that are interrupted from now on are stored as lost, as if this node had died. */
+    void onEngineFailure() {
+        stopReason.compareAndSet(StopReason.NONE, StopReason.ENGINE_FAILURE);
+    }
+
+    void writeProgress() {
+        for (ClaimedTask claimed : claimedTasks.all()) {
+            String progress = claimed.startProgressWrite(nanoTime.getAsLong());
+            if (progress != null) {
+                journalWriter
+                        .write(new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
+                        .whenComplete((written, error) -> {
+                            claimed.finishProgressWrite();
+                            if (error != null) {
+                                log.warn("The progress of task {} could not be stored and is dropped", claimed, error);
+                            }
+                        });
+            }
+        }
+    }
+
+    /**
+     * Records the attempts that are still running as lost, and stops the writer.
+     *
+     * @return false if a scheduled run or a method that holds a limit is still running; its claim must then last until the lease expires
+     */
+    boolean close(Duration atMost) {
+        boolean allEnded = true;
+        UnaryOperator<TaskRecord> lost = rules.lostStep("The node stopped while the task was still running.");
+        for (ClaimedTask claimed : claimedTasks.all()) {
+            if (claimed.state() == ClaimedTask.ClaimState.RUNNING
+                    && (claimed.holdsLimit() || claimed.record().isExclusive())) {
+                allEnded = false;
+                log.warn(
+                        "Task {} ignores its interrupt during this node's shutdown. The task keeps its place in its limit or schedule"
+                                + " until ha.durable.lease has passed, so the process should end before then",
+                        claimed);
+            } else if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
+                log.warn(
+                        "Task {} ignores its interrupt during this node's shutdown. The attempt is recorded as lost, "
+                                + "and the task's onNodeLoss setting decides whether the task runs again",
+                        claimed);
+                TaskRecord before = claimed.record();
+                UnaryOperator<TaskRecord> step = isExcusedByShutdown(claimed)
+                        ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt()))
+                        : lost;
+                changeWriter.change(claimed, step).whenComplete((result, error) -> {
+                    if (result == WriteResult.WRITTEN) {
+                        FailureLog.logIfFailed(before, claimed.record(), null);
+                    } else if (error != null) {
+                        log.warn("The loss of task {} could not be stored. Another node recovers it", claimed, error);
+                    }
+                });
+            }
+        }
+        journalWriter.close();
+        changeWriter.close(atMost);
+        return allEnded;
+    }
+}

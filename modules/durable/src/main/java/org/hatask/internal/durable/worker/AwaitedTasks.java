@@ -1,0 +1,79 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import org.hatask.TaskContext;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Lets a draining node, which otherwise claims no new tasks, run the durable tasks whose results its running tasks wait for. Thread-safe.
+ */
+public final class AwaitedTasks {
+
+    private static final int MAX_LOOKUPS = 500;
+
+    private record Wait(String parentId, String childId) {}
+
+    private final Map<CompletableFuture<?>, Wait> waits = new ConcurrentHashMap<>();
+
+    private final TaskStore store;
+    private final DurableDependencies dependencies;
+
+    public AwaitedTasks(TaskStore store, DurableDependencies dependencies) {
+        this.store = store;
+        this.dependencies = dependencies;
+    }
+
+    /** Registers the future of a durable task's result if the current thread runs a task, and returns the future. */
+    public <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
+        TaskContext.find().ifPresent(parent -> {
+            waits.put(result, new Wait(parent.taskId(), childId));
+            result.whenComplete((value, error) -> waits.remove(result));
+        });
+        return result;
+    }
+
+    /** Returns whether the task has an unfinished future of another task's result. */
+    public boolean isWaiting(String taskId) {
+        return waits.values().stream().anyMatch(wait -> wait.parentId().equals(taskId));
+    }
+
+    /**
+     * Lets a draining node start the durable tasks that its running tasks wait for, if no other node can execute them.
+     *
+     * @param wake wakes the poller
+     */
+    public void admit(Runnable wake) {
+        TaskExecutor executor = dependencies.executor();
+        ClusterView view = dependencies.cluster().view();
+        boolean draining = executor.drains().isActive() || view.self().state() == NodeState.DRAINED;
+        Set<String> names = Set.of();
+        if (draining && !waits.isEmpty()) {
+            List<String> ids = waits.values().stream()
+                    .map(Wait::childId)
+                    .limit(MAX_LOOKUPS)
+                    .toList();
+            TaskRegistry registry = dependencies.registry().get();
+            names = store.summaries(ids).stream()
+                    .filter(child -> !child.state().isFinal())
+                    .flatMap(child -> registry.find(child.task()).stream())
+                    .filter(task -> !RoleRouter.anotherNodeCanExecute(view, task))
+                    .map(TaskDefinition::name)
+                    .collect(Collectors.toSet());
+        }
+        executor.drains().setAwaitedTasks(names);
+        if (!names.isEmpty()) {
+            wake.run();
+        }
+    }
+}

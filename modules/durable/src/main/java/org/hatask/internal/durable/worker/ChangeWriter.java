@@ -1,0 +1,286 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch.
+ * Changes of one task are written in order. A change whose row is locked is tried again later, and delays no other task.
+ *
+ * <p>A write takes effect only while the claim of its task holds. It can therefore be repeated after a lost response.
+ *
+ * <p>Any thread may add a change. The writer's thread owns all other state.
+ *
+ * <p>A <em>step</em> is the function that derives a task's next record from its current record.
+ */
+final class ChangeWriter implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(ChangeWriter.class);
+    private static final int MAX_BATCH = 200;
+    private static final long MIN_BACKOFF_MILLIS = 100;
+    private static final long MAX_BACKOFF_MILLIS = 2000;
+
+    /** How often the writer tries to change a locked row. */
+    private static final Duration LOCKED_DELAY = Duration.ofMillis(50);
+
+    enum WriteResult {
+        WRITTEN,
+        /** The claim has ended, or the writer has stopped. */
+        TOO_LATE
+    }
+
+    private enum WriterState {
+        OPEN,
+        /** The thread stops when no change is pending. */
+        CLOSING,
+        STOPPED
+    }
+
+    private final TaskStore store;
+    private final TaskChanges writer;
+    private final Thread thread;
+    private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
+
+    /** A change stays in this queue until its result is set, so an error on the writer's thread loses no change. */
+    private final Queue<PendingChange> pendingChanges = new ConcurrentLinkedQueue<>();
+
+    private final Semaphore wakeUps = new Semaphore(0);
+
+    /** The delay before the next write; zero if the last write succeeded. */
+    private long backoffMillis;
+
+    private static final class PendingChange {
+
+        private final ClaimedTask claimed;
+        private final UnaryOperator<TaskRecord> step;
+        private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
+
+        /** The record that was last sent to the store. */
+        private @Nullable TaskRecord sent;
+
+        private long dueNanos = System.nanoTime();
+
+        PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+            this.claimed = claimed;
+            this.step = step;
+        }
+
+        /** Applies the step if the claim still holds. */
+        TaskRecord applyTo(TaskRecord stored) {
+            if (!stored.hasClaimOf(claimed.record())) {
+                return stored;
+            }
+            sent = step.apply(stored);
+            // A copy makes the store report the task as written, even if the step has changed nothing.
+            return sent == stored ? stored.edit(draft -> {}) : sent;
+        }
+    }
+
+    ChangeWriter(TaskStore store, TaskChanges writer, String name) {
+        this.writer = writer;
+        this.store = store;
+        this.thread = EngineThreads.create(name, this::run);
+        thread.start();
+    }
+
+    /**
+     * Queues a change of the task's record.
+     *
+     * @param step derives the new record, or returns its argument if there is nothing to change. Runs on the writer's thread, possibly
+     *     several times, and only with a record that the task's worker still holds
+     * @return completes on the writer's thread; exceptionally if the step throws or the store rejects the record
+     */
+    CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        PendingChange change = new PendingChange(claimed, step);
+        pendingChanges.add(change);
+        wakeUps.release();
+        if (state.get() == WriterState.STOPPED) {
+            complete(change, WriteResult.TOO_LATE);
+        }
+        return change.result;
+    }
+
+    private void run() {
+        while (!Thread.interrupted() && (state.get() == WriterState.OPEN || !pendingChanges.isEmpty())) {
+            try {
+                writeNextBatch();
+                wakeUps.drainPermits();
+            } catch (InterruptedException e) {
+                break;
+            } catch (Throwable e) {
+                GuardedScheduler.logFailure(e);
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MIN_BACKOFF_MILLIS));
+            }
+        }
+        state.set(WriterState.STOPPED);
+        if (!pendingChanges.isEmpty()) {
+            log.warn(
+                    "{} state changes of durable tasks were not written before this node stopped; other nodes "
+                            + "recover these tasks. A task whose outcome was not written may run again",
+                    pendingChanges.size());
+        }
+        pendingChanges.forEach(change -> complete(change, WriteResult.TOO_LATE));
+    }
+
+    /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
+    private void writeNextBatch() throws InterruptedException {
+        Map<String, PendingChange> batch = nextBatch();
+        if (batch.isEmpty()) {
+            wakeUps.tryAcquire(
+                    pendingChanges.isEmpty() ? MAX_BACKOFF_MILLIS : LOCKED_DELAY.toMillis(), TimeUnit.MILLISECONDS);
+            return;
+        }
+        try {
+            write(batch);
+            if (backoffMillis > 0) {
+                backoffMillis = 0;
+                log.info("Writes of durable tasks to the task store succeed again");
+            }
+            return;
+        } catch (StoreUnavailableException e) {
+            if (backoffMillis == 0) {
+                log.warn(
+                        "{} state changes of durable tasks could not be written to the task store; retrying: {}",
+                        pendingChanges.size(),
+                        e.getMessage());
+            }
+            backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
+        }
+        wakeUps.drainPermits();
+        wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the oldest pending change of each task by the task's id, if that change is due. */
+    private Map<String, PendingChange> nextBatch() {
+        Set<String> seenIds = new HashSet<>();
+        Map<String, PendingChange> batch = new LinkedHashMap<>();
+        for (PendingChange change : pendingChanges) {
+            String id = change.claimed.record().id();
+            if (seenIds.add(id) && System.nanoTime() - change.dueNanos >= 0 && batch.size() < MAX_BATCH) {
+                batch.put(id, change);
+            }
+        }
+        return batch;
+    }
+
+    /** @param batch loses the changes that are written */
+    private void write(Map<String, PendingChange> batch) {
+        try {
+            List<TaskChange> successes = batch.values().stream()
+                    .filter(change -> change.sent == null && change.claimed.isHeld())
+                    .map(change -> new TaskChange(change.claimed.record(), change.applyTo(change.claimed.record())))
+                    .filter(change -> change.after().state() == TaskState.SUCCEEDED)
+                    .toList();
+            completeWritten(batch, writer.succeed(successes));
+            // These steps need the stored record, because a cancellation may have been requested.
+            UnaryOperator<TaskRecord> rule =
+                    stored -> Objects.requireNonNull(batch.get(stored.id())).applyTo(stored);
+            completeWritten(batch, writer.change(List.copyOf(batch.keySet()), rule));
+            if (!batch.isEmpty()) {
+                checkSkipped(batch);
+            }
+        } catch (StoreUnavailableException | OutOfMemoryError e) {
+            throw e;
+        } catch (RuntimeException | Error e) {
+            // A step that throws, or a record that the store rejects, must not fail the other changes.
+            if (batch.size() == 1) {
+                batch.values().forEach(change -> fail(change, e));
+            } else {
+                batch.forEach((id, change) -> write(new HashMap<>(Map.of(id, change))));
+            }
+        }
+    }
+
+    private void completeWritten(Map<String, PendingChange> batch, List<TaskChange> written) {
+        for (TaskChange each : written) {
+            PendingChange change =
+                    Objects.requireNonNull(batch.remove(each.after().id()));
+            change.claimed.setRecord(each.after());
+            complete(change, WriteResult.WRITTEN);
+        }
+    }
+
+    /** Finds out for each skipped task whether its row is locked, the response to an earlier write was lost, or its claim has ended. */
+    private void checkSkipped(Map<String, PendingChange> skipped) {
+        Map<String, TaskRecord> records = new HashMap<>();
+        // Unlike a summary, a whole record is missing if any column is corrupt. Such a row would otherwise seem locked
+        // forever.
+        store.find(skipped.keySet()).forEach(record -> records.put(record.id(), record));
+        skipped.forEach((id, change) -> {
+            TaskRecord stored = records.get(id);
+            TaskRecord sent = change.sent;
+            if (stored != null && stored.hasClaimOf(change.claimed.record())) {
+                change.dueNanos = System.nanoTime() + LOCKED_DELAY.toNanos();
+            } else if (stored != null
+                    && sent != null
+                    && stored.claimNo() == sent.claimNo()
+                    && stored.state() == sent.state()
+                    && stored.attempts().equals(sent.attempts())) {
+                change.claimed.setRecord(stored);
+                complete(change, WriteResult.WRITTEN);
+            } else {
+                complete(change, WriteResult.TOO_LATE);
+            }
+        });
+    }
+
+    private void complete(PendingChange change, WriteResult result) {
+        change.result.complete(result);
+        pendingChanges.remove(change);
+    }
+
+    private void fail(PendingChange change, Throwable error) {
+        change.result.completeExceptionally(error);
+        pendingChanges.remove(change);
+    }
+
+    /**
+     * Writes the pending changes and stops the thread. Returns false after a timeout; the remaining changes then complete with
+     * {@code TOO_LATE}.
+     */
+    boolean close(Duration atMost) {
+        state.compareAndSet(WriterState.OPEN, WriterState.CLOSING);
+        wakeUps.release();
+        try {
+            thread.join(Math.max(1, atMost.toMillis()));
+            if (!thread.isAlive()) {
+                return true;
+            }
+            thread.interrupt();
+            thread.join(1000);
+        } catch (InterruptedException e) {
+            thread.interrupt();
+            Thread.currentThread().interrupt();
+        }
+        return false;
+    }
+
+    @Override
+    public void close() {
+        close(Duration.ZERO);
+    }
+}

@@ -1,0 +1,192 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.util.List;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.flow.ClusterLimits;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds this node's state of one claimed task: the {@link ClaimState}, the last stored record, the attempt and the unwritten progress.
+ * Thread-safe. Only {@link ClaimedTasks} changes the claim state, together with the slots. Only the final change replaces the record.
+ *
+ * <p>A claim reserves a durable task in the store for this node. The <em>final change</em> is the write that ends the claim, by storing
+ * an outcome or by releasing the task.
+ */
+final class ClaimedTask {
+
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
+
+    enum ClaimState {
+        /** The task waits for a slot. */
+        WAITING,
+        /** The task has a slot, but is not submitted to the executor yet. */
+        STARTING,
+        RUNNING,
+        /** The task has no slot, and waits until its final change is written. */
+        FINISHING,
+        DONE;
+
+        boolean hasSlot() {
+            return this == STARTING || this == RUNNING;
+        }
+
+        private boolean allows(ClaimState next) {
+            return switch (this) {
+                case WAITING -> next == STARTING || next == FINISHING;
+                case STARTING -> next == RUNNING || next == FINISHING;
+                case RUNNING -> next == FINISHING;
+                case FINISHING -> next == DONE;
+                case DONE -> false;
+            };
+        }
+    }
+
+    private final String worker;
+    private final TaskDefinition task;
+    private final long claimedNanos;
+    private final int rank;
+    private final List<TaskLimit> limits;
+    private volatile ClaimState state = ClaimState.WAITING;
+    private volatile TaskRecord record;
+    private volatile @Nullable Attempt attempt;
+    private volatile boolean outOfMemory;
+
+    // Guarded by this object's monitor.
+    private @Nullable String progress;
+    private @Nullable String unwrittenProgress;
+    private boolean writingProgress;
+    private long nextProgressNanos;
+
+    /**
+     * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
+     * @param rank among the tasks that wait for a slot, a higher rank starts first
+     * @param limits the limits of the task at the time of the claim
+     */
+    ClaimedTask(
+            String worker,
+            TaskDefinition task,
+            TaskRecord record,
+            long claimedNanos,
+            int rank,
+            List<TaskLimit> limits) {
+        this.rank = rank;
+        this.limits = limits;
+        this.worker = worker;
+        this.task = task;
+        this.record = record;
+        this.claimedNanos = claimedNanos;
+        this.nextProgressNanos = claimedNanos;
+    }
+
+    String worker() {
+        return worker;
+    }
+
+    TaskDefinition task() {
+        return task;
+    }
+
+    int rank() {
+        return rank;
+    }
+
+    List<TaskLimit> limits() {
+        return limits;
+    }
+
+    /** Returns whether the claim keeps other tasks from starting, so that the claim must last until the work has really ended. */
+    boolean holdsLimit() {
+        return !limits.isEmpty() && limits.stream().anyMatch(ClusterLimits::countsRunningTasks);
+    }
+
+    Duration age(long nowNanos) {
+        return Duration.ofNanos(nowNanos - claimedNanos);
+    }
+
+    ClaimState state() {
+        return state;
+    }
+
+    /** Changes the state. A transition that {@link ClaimState} does not allow is a bug, and throws. */
+    void moveTo(ClaimState next) {
+        if (!state.allows(next)) {
+            throw new IllegalStateException("Claimed task " + this + " cannot go from " + state + " to " + next);
+        }
+        state = next;
+    }
+
+    /** Returns the record that this node last read or wrote. */
+    TaskRecord record() {
+        return record;
+    }
+
+    void setRecord(TaskRecord newRecord) {
+        record = newRecord;
+    }
+
+    /** Returns false after a change that ends the claim was written. */
+    boolean isHeld() {
+        return record.isHeldBy(worker);
+    }
+
+    /** Returns the attempt that was submitted to the executor, or null if there is none. */
+    @Nullable
+    Attempt attempt() {
+        return attempt;
+    }
+
+    void setAttempt(Attempt newAttempt) {
+        attempt = newAttempt;
+    }
+
+    /** Returns whether this claim has executed the last attempt of the record. */
+    boolean isAttemptOf(TaskRecord other) {
+        Attempt ownAttempt = attempt;
+        return ownAttempt != null && ownAttempt.taskId().equals(other.id()) && ownAttempt.number() == other.attempt();
+    }
+
+    void markOutOfMemory() {
+        outOfMemory = true;
+    }
+
+    /** Returns whether the method threw an {@link OutOfMemoryError}. Such a task may itself be the reason why this node lost its lease. */
+    boolean hasRunOutOfMemory() {
+        return outOfMemory;
+    }
+
+    synchronized void setProgress(@Nullable String text) {
+        progress = text != null && text.length() > TaskRecord.MAX_PROGRESS
+                ? text.substring(0, TaskRecord.MAX_PROGRESS)
+                : text;
+        unwrittenProgress = progress;
+    }
+
+    /** Returns the progress to write now, or null. Allows one write at a time, so that writes do not pile up in a store outage. */
+    synchronized @Nullable String startProgressWrite(long nowNanos) {
+        if (unwrittenProgress == null || writingProgress || nowNanos - nextProgressNanos < 0) {
+            return null;
+        }
+        writingProgress = true;
+        nextProgressNanos = nowNanos + PROGRESS_INTERVAL.toNanos();
+        unwrittenProgress = null;
+        return progress;
+    }
+
+    synchronized void finishProgressWrite() {
+        writingProgress = false;
+    }
+
+    /** Returns the latest progress, which the final change stores in the record. */
+    synchronized @Nullable String progress() {
+        return progress;
+    }
+
+    @Override
+    public String toString() {
+        return record.toString();
+    }
+}

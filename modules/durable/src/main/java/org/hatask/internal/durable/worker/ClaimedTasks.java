@@ -1,0 +1,299 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.FairShares;
+import org.hatask.internal.execute.NodeConcurrency;
+import org.hatask.internal.execute.TaskExecutor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the tasks that this node has claimed, in claim order, and their execution slots. Every state transition of a
+ * {@link ClaimedTask} happens here, under this object's monitor, so the slots always agree with the states.
+ *
+ * <p>A slot is the capacity to execute one durable task. The <em>final change</em> is the write that ends a claim, by storing an
+ * outcome or by releasing the task.
+ *
+ * <p>A task is tracked until the write of its final change has completed. If this node claims the task again before then, the task has
+ * two entries.
+ *
+ * <p>A <em>suspect</em> is a task during which a node has died. A suspect that one more death would park never runs beside another
+ * suspect. Otherwise a task that crashes nodes would get all tasks parked that restart together with it.
+ */
+final class ClaimedTasks {
+
+    /** How many tasks may be finishing for each slot. A store that writes outcomes slowly thereby also slows down the starts. */
+    private static final int MAX_FINISHING_PER_SLOT = 4;
+
+    /** How many tasks may be prefetched for each slot. */
+    private static final int MAX_PREFETCH_PER_SLOT = 3;
+
+    /** A node prefetches as many tasks as it has recently claimed and finished within this time. */
+    private static final Duration PREFETCH_WINDOW = Duration.ofMillis(50);
+
+    private final int concurrency;
+    private final Predicate<String> mayUseExtraSlot;
+    private final Function<String, @Nullable NodeConcurrency> limits;
+    private final TaskExecutor executor;
+    private final Predicate<String> awaitsResult;
+    private final FairShares slots;
+    private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
+
+    /**
+     * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
+     */
+    private final Set<ClaimedTask> unrecordedTasks = new LinkedHashSet<>();
+
+    /** The tasks that have finished last, in that order. */
+    private final Deque<ClaimedTask> lastFinished = new ArrayDeque<>();
+
+    private CompletableFuture<Void> whenEmpty = CompletableFuture.completedFuture(null);
+    private boolean closed;
+
+    /**
+     * @param concurrency how many slots one task name gets while no other name has any
+     * @param awaitsResult whether the task with this id waits for the result of another durable task
+     */
+    ClaimedTasks(
+            int concurrency,
+            Predicate<String> mayUseExtraSlot,
+            Function<String, @Nullable NodeConcurrency> limits,
+            TaskExecutor executor,
+            Predicate<String> awaitsResult) {
+        this.awaitsResult = awaitsResult;
+        this.limits = limits;
+        this.mayUseExtraSlot = mayUseExtraSlot;
+        this.concurrency = concurrency;
+        this.executor = executor;
+        this.slots = new FairShares(concurrency);
+    }
+
+    /** Tracks the tasks of one claim. Returns those that must not start; they are FINISHING, and the caller must release them. */
+    synchronized List<ClaimedTask> add(List<ClaimedTask> claim) {
+        List<ClaimedTask> refused = new ArrayList<>();
+        for (ClaimedTask claimed : claim) {
+            if (tasks.isEmpty()) {
+                whenEmpty = new CompletableFuture<>();
+            }
+            if (closed || !mayRunBesideOthers(claimed)) {
+                finish(claimed);
+                refused.add(claimed);
+            }
+            tasks.add(claimed);
+        }
+        return refused;
+    }
+
+    /** Returns the highest number of node deaths that a further task may have. */
+    synchronized int maxNodeDeaths() {
+        return maxNodeDeathsWithout(null);
+    }
+
+    private boolean mayRunBesideOthers(ClaimedTask claimed) {
+        int deaths = claimed.record().nodeDeaths();
+        return deaths == 0 || deaths <= maxNodeDeathsWithout(claimed);
+    }
+
+    /** Includes the FINISHING tasks, because a crash counts against a task until its final change is written. */
+    private int maxNodeDeathsWithout(@Nullable ClaimedTask ignored) {
+        int lastChance = TaskSupervisor.DEATHS_TO_PARK - 1;
+        return tasks.stream()
+                .filter(claimed -> claimed != ignored)
+                .map(ClaimedTask::record)
+                // The awaited task may be a suspect too, which would then never start.
+                .filter(task -> task.nodeDeaths() > 0 && !awaitsResult.test(task.id()))
+                .mapToInt(task -> task.nodeDeaths() >= lastChance ? 0 : lastChance - 1)
+                .min()
+                .orElse(Integer.MAX_VALUE);
+    }
+
+    /** Assigns a slot to the waiting task of the highest rank for which one is free, oldest first. Returns that task, or null. */
+    synchronized @Nullable ClaimedTask assignSlot() {
+        if (finishingCapacity() <= 0) {
+            return null;
+        }
+        Set<String> namesWithoutSlot = new HashSet<>();
+        ClaimedTask best = null;
+        for (ClaimedTask claimed : tasks) {
+            String name = claimed.task().name();
+            if (claimed.state() == ClaimState.WAITING
+                    && (best == null || claimed.rank() > best.rank())
+                    && !namesWithoutSlot.contains(name)
+                    && mayRunBesideOthers(claimed)) {
+                if (startableCount(name) > 0) {
+                    best = claimed;
+                } else {
+                    namesWithoutSlot.add(name);
+                }
+            }
+        }
+        if (best != null) {
+            best.moveTo(ClaimState.STARTING);
+            slots.forceAcquire(best.task().name());
+        }
+        return best;
+    }
+
+    /**
+     * Marks the task as running, or returns false after {@link #close}. A shutdown therefore either finds the attempt or prevents its
+     * start.
+     */
+    synchronized boolean start(ClaimedTask claimed, Attempt attempt) {
+        if (!closed) {
+            claimed.setAttempt(attempt);
+            claimed.moveTo(ClaimState.RUNNING);
+        }
+        return !closed;
+    }
+
+    /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the final change. */
+    synchronized void finish(ClaimedTask claimed) {
+        boolean hadSlot = claimed.state().hasSlot();
+        claimed.moveTo(ClaimState.FINISHING);
+        if (hadSlot) {
+            slots.release(claimed.task().name());
+            lastFinished.add(claimed);
+            if (lastFinished.size() > MAX_PREFETCH_PER_SLOT * concurrency) {
+                lastFinished.remove();
+            }
+        }
+    }
+
+    /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
+    synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> filter) {
+        List<ClaimedTask> found = tasks.stream()
+                .filter(claimed -> claimed.state() == ClaimState.WAITING && filter.test(claimed))
+                .toList();
+        found.forEach(this::finish);
+        return found;
+    }
+
+    /** Stops tracking a task after the write of its final change has succeeded or failed. */
+    synchronized void remove(ClaimedTask claimed, boolean written) {
+        claimed.moveTo(ClaimState.DONE);
+        tasks.remove(claimed);
+        if (!written && claimed.attempt() != null) {
+            unrecordedTasks.add(claimed);
+        }
+        if (tasks.isEmpty()) {
+            whenEmpty.complete(null);
+        }
+    }
+
+    /** Prevents further starts. Returns the tasks that were waiting; the caller must release them. */
+    synchronized List<ClaimedTask> close() {
+        closed = true;
+        return finishWaiting(claimed -> true);
+    }
+
+    /** Returns a future that completes when no task is tracked. */
+    synchronized Future<Void> emptyFuture() {
+        return whenEmpty;
+    }
+
+    /** Returns whether no task is tracked or unrecorded. */
+    synchronized boolean isIdle() {
+        return tasks.isEmpty() && unrecordedTasks.isEmpty();
+    }
+
+    synchronized List<ClaimedTask> all() {
+        return List.copyOf(tasks);
+    }
+
+    /** Returns the tasks that ran here and whose outcome was not written, until {@link ClaimReconciler} has handled them. */
+    synchronized List<ClaimedTask> unrecordedTasks() {
+        return List.copyOf(unrecordedTasks);
+    }
+
+    synchronized void markReconciled(ClaimedTask claimed) {
+        unrecordedTasks.remove(claimed);
+    }
+
+    /**
+     * Returns for each name how many more claimed tasks could start immediately. A value is negative if tasks wait for a slot. The map is
+     * empty after {@link #close}.
+     */
+    synchronized Map<String, Integer> capacity(Collection<String> names) {
+        Map<String, Integer> free = new HashMap<>();
+        if (!closed) {
+            names.forEach(name -> free.put(name, startableCount(name) - count(name, ClaimState.WAITING)));
+        }
+        return free;
+    }
+
+    /** Returns how many more tasks may be finishing before starts and claims pause. */
+    synchronized int finishingCapacity() {
+        return MAX_FINISHING_PER_SLOT * concurrency - count(null, ClaimState.FINISHING);
+    }
+
+    /** Returns whether so few tasks of this name wait that the poller should claim more. */
+    synchronized boolean needsMore(String name) {
+        return count(name, ClaimState.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
+    }
+
+    /**
+     * Returns how many tasks of this name to claim beyond the {@link #capacity}. The number is zero for slow tasks, which other nodes
+     * would start sooner. It is also zero while enough tasks wait, so that claims are few and large.
+     */
+    synchronized int prefetchCount(String name) {
+        if (!needsMore(name) || limits.apply(name) != null) {
+            return 0;
+        }
+        return (int) lastFinished.stream()
+                .filter(claimed -> claimed.task().name().equals(name))
+                .count();
+    }
+
+    /** Stops counting the finished tasks that were claimed too long ago. */
+    synchronized void forgetSlowTasks(long nowNanos) {
+        lastFinished.removeIf(claimed -> claimed.age(nowNanos).compareTo(PREFETCH_WINDOW) > 0);
+    }
+
+    /** Returns for how many more tasks of this name there is both a slot and a thread. */
+    private int startableCount(String name) {
+        int free = slots.available(name);
+        // One of these tasks may always start, even if long durable tasks hold all slots.
+        boolean hasExtraSlot = free <= 0
+                && mayUseExtraSlot.test(name)
+                && tasks.stream()
+                        .noneMatch(claimed -> claimed.state().hasSlot()
+                                && mayUseExtraSlot.test(claimed.task().name()));
+        int startable = Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
+        NodeConcurrency limit = limits.apply(name);
+        return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));
+    }
+
+    private int slotsUnder(NodeConcurrency limit) {
+        return (int) tasks.stream()
+                .filter(claimed -> claimed.state().hasSlot()
+                        && limit.equals(claimed.task().runLimits().concurrency()))
+                .count();
+    }
+
+    /** Counts the tasks in this state that have this name, or any name if {@code name} is null. */
+    private int count(@Nullable String name, ClaimState state) {
+        int count = 0;
+        for (ClaimedTask claimed : tasks) {
+            if (claimed.state() == state
+                    && (name == null || name.equals(claimed.task().name()))) {
+                count++;
+            }
+        }
+        return count;
+    }
+}

@@ -1,0 +1,38 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.coordination.Store;
+import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.link.LinkTransport;
+
+/**
+ * The components of the engine that durable tasks use.
+ *
+ * @param registry supplies the tasks of this node, once the application has started
+ * @param directCalls supplies the totals of the direct calls from this node, by task name
+ * @param isScheduleEnabled whether this node declares the schedule of a {@code @Scheduled} task
+ * @param callbacks runs the application's callbacks on result futures
+ * @param events publishes application events
+ */
+public record DurableDependencies(
+        ClusterState cluster,
+        Store coordination,
+        Mastership mastership,
+        TaskExecutor executor,
+        LinkTransport links,
+        ArgumentCodec codec,
+        Supplier<TaskRegistry> registry,
+        Supplier<Map<String, TaskStatistics.Totals>> directCalls,
+        Predicate<TaskDefinition> isScheduleEnabled,
+        Executor callbacks,
+        Consumer<Object> events) {}

@@ -1,0 +1,54 @@
+package org.hatask.internal.durable.worker;
+
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.submit.FailureHandlers;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs failed attempts. Only the node whose change the store has accepted calls this class, so each failure is logged once in the cluster.
+ */
+final class FailureLog {
+
+    private static final Logger log = LoggerFactory.getLogger(FailureLog.class);
+
+    private FailureLog() {}
+
+    /**
+     * Logs a final failure at ERROR, a failed attempt that will be retried at WARN, and nothing for other changes.
+     *
+     * @param thrown the exception of the task's method, or null
+     */
+    static void logIfFailed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown) {
+        TaskFailure failure = after.failure();
+        if (failure == null) {
+            return;
+        }
+        String error = failure.message();
+        if (FailureHandlers.isNewFailure(before, after)) {
+            String line = before.schedule() != null
+                    ? "Scheduled run " + before.id() + " of task " + before.task() + ", planned for "
+                            + before.schedule().scheduledFor() + ", failed and is not repeated: " + error
+                    : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
+                            + " and does not run again unless an operator retries it: " + error;
+            try {
+                log.error(line, thrown);
+            } catch (RuntimeException | LinkageError | StackOverflowError e) {
+                // Printing the stack trace runs application code and recurses over the causes. An error there must not
+                // stop the engine.
+                log.error(line);
+            }
+        } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
+            log.warn(
+                    "Attempt {} of task {} {} failed and is retried at {}: {}",
+                    before.attempt(),
+                    before.task(),
+                    before.id(),
+                    after.dueAt(),
+                    error);
+        }
+    }
+}

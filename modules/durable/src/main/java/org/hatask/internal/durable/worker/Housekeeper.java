@@ -1,0 +1,131 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Marks expired tasks as FAILED, deletes tasks whose retention has passed, and lets the store do its own maintenance. A round runs one
+ * limited batch of each job. If a job has work left, the next round starts immediately, so the job keeps up with a high throughput
+ * without blocking the other jobs. Every node has a housekeeper, and one thread runs its rounds.
+ *
+ * <p>A task expires if it has not started within its time to live. The retention is the time for which finished tasks are kept.
+ */
+public final class Housekeeper {
+
+    private static final Logger log = LoggerFactory.getLogger(Housekeeper.class);
+
+    /** How many expired tasks of a round get a log line of their own. */
+    private static final int LOGGED_PER_ROUND = 20;
+
+    /** The pause between two rounds while no job has work left. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
+
+    static final int EXPIRED_PER_ROUND = 500;
+    static final int PRUNED_PER_ROUND = 2000;
+
+    private final TaskStore store;
+    private final TaskChanges writer;
+    private final WorkerLease lease;
+    private final LongSupplier nanoTime;
+    private final List<MaintenanceJob> jobs;
+
+    public Housekeeper(
+            TaskStore store, TaskChanges writer, WorkerLease lease, Duration retention, LongSupplier nanoTime) {
+        this.store = store;
+        this.writer = writer;
+        this.lease = lease;
+        this.nanoTime = nanoTime;
+        jobs = List.of(
+                new MaintenanceJob(Duration.ZERO, this::failExpired),
+                new MaintenanceJob(
+                        Duration.ofMinutes(1),
+                        () -> store.prune(store.now().minus(retention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND),
+                new MaintenanceJob(Duration.ofMinutes(1), store::runMaintenance),
+                new MaintenanceJob(Duration.ZERO, store::checkKeys));
+    }
+
+    /** Runs rounds until the scheduler is shut down. */
+    public void start(ScheduledExecutorService scheduler, TaskStoreMonitor storeMonitor) {
+        AtomicReference<PeriodicJob> rounds = new AtomicReference<>();
+        PeriodicJob periodicJob = new PeriodicJob(
+                "expire and delete old tasks",
+                () -> {
+                    if (runRound()) {
+                        Objects.requireNonNull(rounds.get()).runSoon();
+                    }
+                },
+                scheduler,
+                storeMonitor);
+        rounds.set(periodicJob);
+        periodicJob.scheduleScanEvery(IDLE_INTERVAL);
+    }
+
+    /** Runs one batch of each job that is due. Returns whether a job has work left. */
+    boolean runRound() {
+        if (!lease.isHeld()) {
+            return false;
+        }
+        IndependentSteps steps = new IndependentSteps();
+        jobs.forEach(job -> steps.run(job::runIfDue));
+        steps.throwIfFailed();
+        return jobs.stream().anyMatch(job -> job.hasWorkLeft);
+    }
+
+    private boolean failExpired() {
+        List<TaskRecord> outdated = store.outdated(EXPIRED_PER_ROUND);
+        if (outdated.isEmpty()) {
+            return false;
+        }
+        // The query has compared the time. A task may since have been claimed, or replaced with a new time to live.
+        List<TaskChange> expired = writer.change(
+                outdated.stream().map(TaskRecord::id).toList(),
+                task -> outdated.contains(task) ? Transitions.markExpired(task, store.now()) : task);
+        expired.stream()
+                .limit(LOGGED_PER_ROUND)
+                .forEach(change -> FailureLog.logIfFailed(change.before(), change.after(), null));
+        int failedCount = expired.size();
+        if (failedCount > LOGGED_PER_ROUND) {
+            log.error(
+                    "{} more durable tasks are FAILED because their time to live has expired. "
+                            + "/actuator/ha/durable?state=failed lists them",
+                    failedCount - LOGGED_PER_ROUND);
+        }
+        return failedCount > 0;
+    }
+
+    private final class MaintenanceJob {
+
+        private final Duration interval;
+        private final BooleanSupplier batch;
+        private long dueNanos;
+        private boolean hasWorkLeft;
+
+        /** @param batch runs one batch, and returns whether work is left */
+        MaintenanceJob(Duration interval, BooleanSupplier batch) {
+            this.interval = interval;
+            this.batch = batch;
+            dueNanos = nanoTime.getAsLong() + interval.toNanos();
+        }
+
+        void runIfDue() {
+            long now = nanoTime.getAsLong();
+            if (hasWorkLeft || now - dueNanos >= 0) {
+                // Set before the batch runs, so that a failed batch is retried only after the interval.
+                dueNanos = now + interval.toNanos();
+                hasWorkLeft = false;
+                hasWorkLeft = batch.getAsBoolean();
+            }
+        }
+    }
+}

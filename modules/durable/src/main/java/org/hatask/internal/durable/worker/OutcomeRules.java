@@ -1,0 +1,208 @@
+package org.hatask.internal.durable.worker;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import org.hatask.StaleEpochException;
+import org.hatask.TaskResultException;
+import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.dispatch.RetryPolicy;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Maps the outcome of an attempt to the change of the task's record. Thread-safe.
+ *
+ * <p>The rules decide whether the task succeeds, fails, runs again or is parked until an operator retries it. A <em>lost</em> attempt
+ * is one whose node may have died. Such attempts count towards the poison limit, {@link TaskSupervisor#DEATHS_TO_PARK}.
+ *
+ * <p>A change of a record is called a <em>step</em>: a function that derives the next record from the current record.
+ */
+final class OutcomeRules {
+
+    /** The minimum delay before a task is due again after the busy executor of this node has refused the task. */
+    private static final Duration MIN_DELAY_AFTER_REFUSAL = Duration.ofMillis(200);
+
+    /**
+     * The delay after the fence in the database has rejected a write of an outdated epoch. The delay gives the former master time to
+     * detect its demotion.
+     */
+    private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
+
+    /** The delay of a {@code then} task that needs a node with the task of a child. */
+    private static final Duration HANDOVER_DELAY = Duration.ofSeconds(2);
+
+    private static final String FENCED_MESSAGE =
+            "The fence rejected the attempt, because the epoch of the master was stale.";
+
+    private final TaskStore store;
+    private final ArgumentCodec codec;
+    private final TaskRegistry registry;
+    private final Supplier<List<Node>> members;
+    private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
+
+    OutcomeRules(TaskStore store, ArgumentCodec codec, TaskRegistry registry, Supplier<List<Node>> members) {
+        this.registry = registry;
+        this.members = members;
+        this.store = store;
+        this.codec = codec;
+    }
+
+    /**
+     * Returns the transition of the RUNNING record for an outcome.
+     *
+     * @param outcome null if the engine failed with {@code error}
+     */
+    UnaryOperator<TaskRecord> step(ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
+        TaskDefinition task = claimed.task();
+        if (outcome == null) {
+            TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null);
+            return record -> Transitions.markFailed(record, store.now(), failure, null);
+        }
+        if (outcome instanceof Outcome.Succeeded succeeded) {
+            return successStep(task, succeeded);
+        }
+        if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
+            return record -> Transitions.markInterrupted(record, store.now(), "A nested task call was interrupted.");
+        }
+        if (outcome instanceof Outcome.Failed failed
+                && failed.isLostCall()
+                && claimed.record().rerunsOnNodeLoss()) {
+            // This counts towards the poison limit, because the call may have killed the node.
+            return lostStep("The node that executed a nested task call was lost.");
+        }
+        if (outcome instanceof Outcome.Failed failed && needsAnotherNode(claimed.record(), failed)) {
+            return record -> Transitions.delayRerunUntil(
+                    Transitions.markInterrupted(
+                            record, store.now(), "The node lacks the task of a child, so it cannot read the result."),
+                    store.now().plus(HANDOVER_DELAY));
+        }
+        if (outcome instanceof Outcome.Failed failed) {
+            UnaryOperator<TaskRecord> failure = failureStep(task, failed);
+            return record -> isFirstFenceRefusal(record, failed)
+                    ? Transitions.delayRerunUntil(
+                            Transitions.markInterrupted(record, store.now(), FENCED_MESSAGE),
+                            store.now().plus(DEMOTION_DELAY))
+                    : failure.apply(record);
+        }
+        if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
+            return record -> Transitions.park(record, store.now(), refused.message());
+        }
+        if (outcome instanceof Outcome.Refused refused) {
+            Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
+            return record -> Transitions.release(record, store.now().plus(delay));
+        }
+        if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
+            return timeoutStep(task, unknown);
+        }
+        if (outcome instanceof Outcome.Unknown unknown) {
+            return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
+                    ? Transitions.markInterrupted(record, store.now(), toSentence(unknown.reason()))
+                    : Transitions.markOutcomeUnknown(record, store.now(), toSentence(unknown.reason()));
+        }
+        // The remaining outcome is Cancelled. Without a cancellation request, the engine itself has stopped the
+        // attempt.
+        return record -> record.cancelRequested()
+                ? Transitions.markCancelled(record, store.now())
+                : Transitions.markInterrupted(
+                        record,
+                        store.now(),
+                        "The attempt was interrupted on node " + record.lastNode()
+                                + ", which stopped or could not renew its lease.");
+    }
+
+    /** Returns whether a {@code then} task could not read the result of a task that this node lacks and another member has. */
+    private boolean needsAnotherNode(TaskRecord record, Outcome.Failed failed) {
+        return record.isThenTask()
+                && record.rerunsOnNodeLoss()
+                && failed.error() instanceof TaskResultException unreadable
+                && registry.find(unreadable.taskName()).isEmpty()
+                && members.get().stream()
+                        .anyMatch(node -> node.tasks() != null
+                                && node.tasks().containsKey(unreadable.taskName())
+                                && node.tasks().containsKey(record.task()));
+    }
+
+    /**
+     * Returns whether the fence may have rejected the task before this node detected its demotion. A second rejection in the same epoch is
+     * a failure, because this node is still the master and the fence would reject every attempt.
+     */
+    private static boolean isFirstFenceRefusal(TaskRecord record, Outcome.Failed failed) {
+        return record.epoch() != 0
+                && failed.isCausedBy(StaleEpochException.class)
+                && record.attempts().stream()
+                        .noneMatch(
+                                earlier -> earlier.epoch() == record.epoch() && FENCED_MESSAGE.equals(earlier.error()));
+    }
+
+    /** Returns the transition for a lost attempt, which counts towards the poison limit. */
+    UnaryOperator<TaskRecord> lostStep(String reason) {
+        return record -> Transitions.markLost(record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK);
+    }
+
+    private UnaryOperator<TaskRecord> successStep(TaskDefinition task, Outcome.Succeeded succeeded) {
+        String json = text(codec.writeResult(task, succeeded.value()));
+        return record -> {
+            TaskRecord done = Transitions.markSucceeded(record, store.now(), json);
+            if (store.fits(done)) {
+                return done;
+            }
+            String problem = "Task " + record
+                    + " succeeded and is not executed again, but its result is too large for the task store: "
+                    + json.length() + " characters of JSON. Store the data elsewhere and return a reference.";
+            return Transitions.markSucceeded(record, store.now(), text(codec.writeLostResult(problem)));
+        };
+    }
+
+    private static String text(byte[] json) {
+        return new String(json, StandardCharsets.UTF_8);
+    }
+
+    private UnaryOperator<TaskRecord> failureStep(TaskDefinition task, Outcome.Failed failed) {
+        String error = text(codec.writeErrorForStore(task, failed));
+        TaskFailure failure =
+                new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
+        RetryPolicy policy = policy(task);
+        boolean retryable = policy.covers(failed);
+        return record -> {
+            Duration delay = retryable ? retryDelay(policy, record) : null;
+            return Transitions.markFailed(record, store.now(), failure, delay);
+        };
+    }
+
+    private UnaryOperator<TaskRecord> timeoutStep(TaskDefinition task, Outcome.Unknown unknown) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, toSentence(unknown.reason()), null);
+        RetryPolicy policy = policy(task);
+        return record -> {
+            boolean retryable = policy.covers(new TaskTimeoutException(
+                    unknown.reason(), record.task(), record.id(), String.valueOf(record.lastNode()), null));
+            return Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(policy, record) : null);
+        };
+    }
+
+    private static Duration retryDelay(RetryPolicy policy, TaskRecord record) {
+        return policy.pauseAfter(record.failures() + 1);
+    }
+
+    private RetryPolicy policy(TaskDefinition task) {
+        return retryPolicies.computeIfAbsent(task.name(), name -> new RetryPolicy(task.retry()));
+    }
+
+    private static String toSentence(String reason) {
+        return Character.toUpperCase(reason.charAt(0)) + reason.substring(1) + ".";
+    }
+}

@@ -1,0 +1,325 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.NodeLoss;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.dispatch.RoleRouter;
+import org.hatask.internal.durable.flow.ClusterLimits;
+import org.hatask.internal.durable.flow.LimitUsage;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
+ * claims tasks for which no slot is free yet, if such tasks have just finished quickly. Each claim has a fixed cost in the store, so short
+ * tasks need large claims. One thread claims; any thread may read and set the volatile field.
+ */
+final class TaskPoller {
+
+    /** For how many poll intervals a task is left to other nodes after an attempt on this node. */
+    private static final int INTERVALS_LEFT_TO_OTHERS = 4;
+
+    private static final int MAX_CLAIM_SIZE = 100;
+
+    /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities do not starve. */
+    private static final int CLAIMS_BY_PRIORITY = 4;
+
+    private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
+
+    /** Only the members' records show that another version limits a task. So a starting node waits this long to become a member. */
+    private static final Duration JOIN_WAIT = Duration.ofSeconds(5);
+
+    /** The regular polls are precise enough for a rate whose interval is longer than this number of poll intervals. */
+    private static final int MAX_AWAITED_INTERVALS = 20;
+
+    private final TaskStore store;
+    private final WorkerLease lease;
+    private final ClaimedTasks claimedTasks;
+    private final AttemptRunner runner;
+    private final DurableDependencies dependencies;
+    private final ClusterLimits limits;
+    private final ClaimPacer pacer;
+    private final TaskRegistry registry;
+    private final WorkerSettings settings;
+    private final LongSupplier nanoTime;
+    private final long startNanos;
+
+    /** The number of claims that have returned tasks. */
+    private long successfulClaims;
+
+    /** Whether the last claim has returned as many tasks as it asked for. Only then is prefetching useful. */
+    private boolean lastClaimWasFull;
+
+    private volatile boolean hasBacklog = true;
+
+    TaskPoller(
+            TaskStore store,
+            WorkerLease lease,
+            ClaimedTasks claimedTasks,
+            AttemptRunner runner,
+            DurableDependencies dependencies,
+            ClusterLimits limits,
+            ClaimPacer pacer,
+            WorkerSettings settings,
+            LongSupplier nanoTime) {
+        this.store = store;
+        this.lease = lease;
+        this.claimedTasks = claimedTasks;
+        this.runner = runner;
+        this.dependencies = dependencies;
+        this.limits = limits;
+        this.pacer = pacer;
+        this.startNanos = nanoTime.getAsLong();
+        this.registry = dependencies.registry().get();
+        this.settings = settings;
+        this.nanoTime = nanoTime;
+    }
+
+    /**
+     * Claims due tasks, and returns whether more may be due.
+     *
+     * @param onExhausted receives each name for which another node would find no task either
+     */
+    boolean claimDue(Consumer<String> onExhausted) {
+        String worker = lease.worker();
+        if (worker == null || dependencies.cluster().view().isIdTaken()) {
+            return false;
+        }
+        hasBacklog = true; // Set first, so that a slot that becomes free during the claim wakes the poller.
+        Map<String, ClaimRequest.Claimable> executable =
+                executableTasks(dependencies.cluster().view());
+        // Read in this order, so that the limits include those of the members if this node has joined.
+        if (!limits.hasMemberLimits()) {
+            boolean hasWaited = nanoTime.getAsLong() - startNanos > JOIN_WAIT.toNanos();
+            executable.keySet().removeIf(task -> !hasWaited || isLimited(task, limits.declared()));
+        }
+        List<TaskLimit> effective = limits.forClaim();
+        Set<String> paused = pacer.startRound();
+        paused.forEach(onExhausted);
+        executable.keySet().removeAll(paused);
+        // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
+        // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
+        boolean moreMayBeDue = claim(worker, executable, effective, true, onExhausted)
+                | claim(worker, executable, effective, false, onExhausted);
+        pacer.finishRound();
+        return moreMayBeDue;
+    }
+
+    /**
+     * Returns whether a claimed task may wait for a slot. A task with a limit would count against the limit without running. A task with
+     * {@link NodeLoss#FAIL} would fail with this node although its method was never called.
+     */
+    private boolean mayPrefetch(String task, List<TaskLimit> effective) {
+        return !isLimited(task, effective) && registry.find(task).orElseThrow().onNodeLoss() == NodeLoss.RERUN;
+    }
+
+    private boolean isLimited(String task, List<TaskLimit> among) {
+        return !ClusterLimits.applyingTo(registry.names(task), among).isEmpty();
+    }
+
+    /** @param executable loses the names that need no further claim in this round */
+    private boolean claim(
+            String worker,
+            Map<String, ClaimRequest.Claimable> executable,
+            List<TaskLimit> effective,
+            boolean onlyLargest,
+            Consumer<String> onExhausted) {
+        Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
+        Map<String, Integer> capacity = new HashMap<>(freeCapacity);
+        claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
+        if (lastClaimWasFull) {
+            capacity.replaceAll(
+                    (task, slots) -> mayPrefetch(task, effective) ? slots + claimedTasks.prefetchCount(task) : slots);
+        }
+        capacity.values().removeIf(slots -> slots <= 0);
+        if (capacity.isEmpty()) {
+            return false;
+        }
+        effective.forEach(limit -> equalize(capacity, limit));
+        int minCapacity = Collections.min(capacity.values());
+        int maxCapacity = Collections.max(capacity.values());
+        // All names have the same capacity, so the second claim covers them.
+        if (onlyLargest && minCapacity == maxCapacity) {
+            return false;
+        }
+        capacity.values().removeIf(slots -> onlyLargest && slots < maxCapacity);
+        int atMost = Math.min(
+                onlyLargest ? maxCapacity : minCapacity, Math.min(MAX_CLAIM_SIZE, claimedTasks.finishingCapacity()));
+        if (atMost <= 0) {
+            return false;
+        }
+        Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
+        wanted.keySet().retainAll(capacity.keySet());
+        boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
+        Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
+        Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
+        Instant overdueBefore = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY
+                ? store.now().minus(OVERDUE_AFTER)
+                : null;
+        ClaimRequest request = new ClaimRequest(
+                holder,
+                withFormerNames(wanted),
+                leaveToOthers,
+                atMost,
+                prefetches,
+                effective,
+                overdueBefore,
+                claimedTasks.maxNodeDeaths());
+        List<TaskRecord> records = store.claim(request, pacer::retrySoon);
+        lastClaimWasFull = records.size() == atMost;
+        successfulClaims += records.isEmpty() ? 0 : 1;
+        List<ClaimedTask> claimed =
+                records.stream().map(record -> toClaimed(record, request)).toList();
+        claimedTasks.add(claimed).forEach(runner::release);
+        runner.startWaitingTasks();
+        if (records.size() < atMost) {
+            wanted.keySet().forEach(onExhausted);
+        }
+        hasBacklog = records.size() == atMost || wanted.size() < executable.size();
+        executable.keySet().removeAll(pauseIdleNames(request, wanted.keySet(), records));
+        expectStarts(records, effective);
+        return records.size() == atMost;
+    }
+
+    /**
+     * Gives the names of a limit their lowest capacity, so that they are in the same claim. Otherwise the name with the fewest running
+     * tasks would get each free place in the limit, whatever its priority.
+     */
+    private void equalize(Map<String, Integer> capacity, TaskLimit limit) {
+        List<String> names = limit.tasks().stream()
+                .map(registry::currentName)
+                .filter(capacity::containsKey)
+                .toList();
+        int lowest = names.stream().mapToInt(capacity::get).min().orElse(0);
+        names.forEach(name -> capacity.put(name, lowest));
+    }
+
+    /** Pauses and returns the names with a key or a limit for which the claim has found nothing. */
+    private List<String> pauseIdleNames(ClaimRequest request, Set<String> wanted, List<TaskRecord> records) {
+        List<String> idle =
+                new ArrayList<>(wanted.stream().filter(request::isControlled).toList());
+        if (idle.isEmpty()) {
+            return idle;
+        }
+        Set<String> found = records.stream()
+                .map(record -> registry.currentName(record.task()))
+                .collect(Collectors.toSet());
+        pacer.resume(found);
+        if (idle.removeAll(found) && records.size() == request.atMost()) {
+            return List.of(); // The other names may only have missed their turn.
+        }
+        idle.forEach(pacer::pause);
+        return idle;
+    }
+
+    /** Requests a claim at the next start that each rate of the claimed tasks allows. */
+    private void expectStarts(List<TaskRecord> records, List<TaskLimit> effective) {
+        Duration longest = settings.pollInterval().multipliedBy(MAX_AWAITED_INTERVALS);
+        for (TaskLimit limit : effective) {
+            Rate rate = limit.rate();
+            if (rate != null && rate.interval().compareTo(longest) <= 0) {
+                Instant now = store.now();
+                records.stream()
+                        .filter(record -> limit.tasks().contains(record.task()))
+                        .map(TaskRecord::startedAt)
+                        .findFirst()
+                        // The store's times are cut to whole milliseconds.
+                        .ifPresent(start ->
+                                pacer.expectStart(Duration.between(now, start.plus(LimitUsage.untilNextClaim(rate)))
+                                        .plusMillis(1)));
+            }
+        }
+    }
+
+    /** Adds the former names of the tasks. Omits a task if any of its names is paused. */
+    private Map<String, ClaimRequest.Claimable> withFormerNames(Map<String, ClaimRequest.Claimable> wanted) {
+        if (wanted.keySet().stream().allMatch(task -> registry.names(task).size() == 1)) {
+            return wanted;
+        }
+        Set<String> paused = store.paused();
+        Map<String, ClaimRequest.Claimable> claimableByName = new HashMap<>();
+        wanted.forEach((task, claimable) -> {
+            List<String> names = registry.names(task);
+            if (Collections.disjoint(names, paused)) {
+                names.forEach(name -> claimableByName.put(name, claimable));
+            }
+        });
+        return claimableByName;
+    }
+
+    private ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
+        TaskDefinition task = registry.find(record.task()).orElseThrow();
+        List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.names(), request.limits());
+        return new ClaimedTask(
+                request.holder().worker(), task, record, nanoTime.getAsLong(), request.rank(record), ofTask);
+    }
+
+    /** Returns whether more tasks may be due than the last claim had capacity for. */
+    boolean hasBacklog() {
+        return hasBacklog;
+    }
+
+    /** Records that this node has released tasks that waited too long for a slot, so that tasks are due again. */
+    void onPrefetchReleased() {
+        hasBacklog = true;
+    }
+
+    /** Returns the tasks that this node may execute now. */
+    private Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
+        Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
+        for (TaskDefinition task : registry.all()) {
+            if (task.isStored() && hasRole(view, task) && runner.admits(task)) {
+                Set<String> others =
+                        otherEligibleNodes(view, task).map(Node::id).collect(Collectors.toSet());
+                executable.put(
+                        task.name(),
+                        new ClaimRequest.Claimable(
+                                task.signature(),
+                                runner.epoch(task),
+                                others,
+                                task.onNodeLoss(),
+                                task.flow().isKeyed()));
+            }
+        }
+        return executable;
+    }
+
+    private boolean hasRole(ClusterView view, TaskDefinition task) {
+        boolean master = dependencies.mastership().isHeld();
+        return switch (task.role()) {
+            case MASTER -> runner.epoch(task) != 0;
+            case WORKER -> !master && !view.isMaster(view.self());
+            case ANY, ALL -> true;
+        };
+    }
+
+    /** Returns the other members that may execute the task now. */
+    static Stream<Node> otherEligibleNodes(ClusterView view, TaskDefinition task) {
+        Node self = view.self();
+        return view.members().stream()
+                .filter(node -> !node.isSameProcessAs(self)
+                        && node.canReceiveTasks()
+                        && task.labelsMissingOn(node).isEmpty()
+                        && RoleRouter.hasRole(view, node, task.role(), AttemptRunner.partition(task))
+                        && node.findIncompatibility(task.nameOn(node), task.signature())
+                                .isEmpty());
+    }
+}

@@ -1,0 +1,95 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Clock;
+import java.time.Duration;
+import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Detects outages of the task store, and logs their start and end. The monitor observes only the renewals of the {@link WorkerLease},
+ * because renewals access the store regularly. Another job may succeed without accessing the store. All methods are synchronized.
+ */
+public final class TaskStoreMonitor {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskStoreMonitor.class);
+
+    /**
+     * The number of {@linkplain #tick ticks} without a response that starts an outage. Ticks are counted instead of time, so that a
+     * pause of this process is not mistaken for an outage.
+     */
+    private static final int TICKS_UNTIL_OUTAGE = 12;
+
+    private final Clock clock;
+    private boolean requestPending;
+    private int ticksSinceRequest;
+    private int responses;
+    private @Nullable TaskStoreOutage outage;
+    private @Nullable CleanupBlocker cleanupBlocker;
+
+    public TaskStoreMonitor(Clock clock) {
+        this.clock = clock;
+    }
+
+    /** Records that a lease renewal was sent. */
+    synchronized void onRequestSent() {
+        requestPending = true;
+        ticksSinceRequest = 0;
+    }
+
+    synchronized void onResponse() {
+        requestPending = false;
+        responses++;
+        TaskStoreOutage ended = outage;
+        if (ended != null) {
+            outage = null;
+            log.info(
+                    "The task store responds again after an outage of {}",
+                    Durations.format(
+                            Duration.between(ended.since(), clock.instant()).withNanos(0)));
+        }
+    }
+
+    synchronized void onFailure(String problem) {
+        requestPending = false;
+        recordOutage(problem);
+    }
+
+    /** Detects a renewal that hangs, because a request may block for many seconds before failing. Called four times a second. */
+    synchronized void tick() {
+        if (requestPending && ++ticksSinceRequest == TICKS_UNTIL_OUTAGE) {
+            recordOutage("no response for 3s");
+        }
+    }
+
+    private void recordOutage(String problem) {
+        TaskStoreOutage before = outage;
+        outage = new TaskStoreOutage(before == null ? clock.instant() : before.since(), problem);
+        if (before == null) {
+            log.warn(
+                    "The task store does not respond: {}. This node starts no durable tasks until the store recovers",
+                    problem);
+        }
+    }
+
+    /** Returns the current outage, or null while the store responds. */
+    public synchronized @Nullable TaskStoreOutage outage() {
+        return outage;
+    }
+
+    public synchronized void setCleanupBlocker(@Nullable CleanupBlocker blocker) {
+        cleanupBlocker = blocker;
+    }
+
+    /** Returns the result of the last check for a blocker. */
+    public synchronized @Nullable CleanupBlocker cleanupBlocker() {
+        return cleanupBlocker;
+    }
+
+    /** Returns the number of successful renewals. */
+    synchronized int responses() {
+        return responses;
+    }
+}

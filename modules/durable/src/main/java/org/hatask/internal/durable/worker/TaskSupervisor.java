@@ -1,0 +1,250 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import org.hatask.TaskReassignedEvent;
+import org.hatask.TaskState;
+import org.hatask.internal.cluster.ClusterListener;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers the claimed tasks of lost nodes. Every node runs a supervisor. If two supervisors recover the same task, the row lock
+ * of the store rejects the second write.
+ *
+ * <p>Each node registers in the task store as a <em>worker</em> with a lease; see {@link WorkerLease}. The supervisor removes the
+ * registration of a lost node. It then records the attempts of that worker as lost. Scheduled, ordered and limited tasks first wait
+ * while the store shows that their node {@linkplain EndedWorker#mayStillRun may still run} them.
+ *
+ * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a
+ * store outage, no lease is expired until every node has had time to renew its lease.
+ *
+ * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent
+ * collections.
+ */
+public final class TaskSupervisor implements ClusterListener {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskSupervisor.class);
+
+    /**
+     * The poison limit: a task is parked after this many nodes have died while executing the task. The task may be the cause, so it
+     * runs again only if an operator retries it. After the first death, all tasks restart in parallel. After the second death,
+     * {@link ClaimedTasks} keeps them apart, so that the third death parks only its cause.
+     */
+    public static final int DEATHS_TO_PARK = 3;
+
+    private static final int BATCH_SIZE = 200;
+    private static final Duration MAX_CLOCK_JUMP = Duration.ofSeconds(1);
+
+    private final TaskStore store;
+    private final TaskChanges writer;
+    private final WorkerLease lease;
+    private final LongSupplier nanoTime;
+    private final Consumer<TaskReassignedEvent> onReassigned;
+    private final Runnable wakePoller;
+    private final Predicate<String> holdsLimit;
+    private final Set<String> departedIncarnations = ConcurrentHashMap.newKeySet();
+
+    /** The incarnations whose process has died. Unlike those in {@link #departedIncarnations}, they may still be members. */
+    private final Set<String> deadIncarnations = ConcurrentHashMap.newKeySet();
+
+    /** The previous reading of the store's clock. The next field holds the {@code nanoTime} of that reading. */
+    private @Nullable Instant lastStoreTime;
+
+    private long lastTimeNanos;
+    private long expiryPausedUntilNanos;
+
+    /**
+     * @param onReassigned receives an event for each task that was recovered from a lost node
+     * @param wakePoller called when recovered tasks may be ready to claim
+     * @param holdsLimit whether a running task of this name keeps other tasks from starting
+     */
+    public TaskSupervisor(
+            TaskStore store,
+            TaskChanges writer,
+            WorkerLease lease,
+            LongSupplier nanoTime,
+            Consumer<TaskReassignedEvent> onReassigned,
+            Runnable wakePoller,
+            Predicate<String> holdsLimit) {
+        this.holdsLimit = holdsLimit;
+        this.store = store;
+        this.writer = writer;
+        this.lease = lease;
+        this.nanoTime = nanoTime;
+        this.onReassigned = onReassigned;
+        this.wakePoller = wakePoller;
+        this.expiryPausedUntilNanos = nanoTime.getAsLong();
+    }
+
+    @Override
+    public void viewChanged(ClusterView before, ClusterView after) {
+        for (Node node : before.members()) {
+            // A draining node releases its tasks itself. This node never treats itself as departed.
+            if (node.state() != NodeState.DRAINING && after.membersAndSelf().noneMatch(node::isSameProcessAs)) {
+                departedIncarnations.add(node.incarnation());
+            }
+        }
+        after.members().forEach(node -> departedIncarnations.remove(node.incarnation()));
+    }
+
+    /** Makes the next round recover the tasks of this incarnation. Does not block. */
+    public void onProcessDied(String incarnation) {
+        deadIncarnations.add(incarnation);
+    }
+
+    /** Runs one round: removes the workers of lost nodes, and recovers their tasks. */
+    public synchronized void supervise() {
+        if (!lease.isHeld()) {
+            return;
+        }
+        IndependentSteps steps = new IndependentSteps();
+        boolean anyDied = !deadIncarnations.isEmpty();
+        steps.run(() -> releaseWorkers(deadIncarnations, /* haveDied= */ true));
+        steps.run(() -> releaseWorkers(departedIncarnations, /* haveDied= */ false));
+        steps.run(this::expireLeases);
+        steps.run(() -> {
+            // After a death, another node may have been first to release tasks that only this node can run.
+            if (recoverAbandoned() || anyDied) {
+                wakePoller.run();
+            }
+        });
+        steps.throwIfFailed();
+    }
+
+    private void expireLeases() {
+        Instant time = store.now();
+        if (isClockStable(time) && lease.isStable()) {
+            // The store expires nothing if its clock has passed this time, which covers a jump after the check above.
+            store.expire(time.plus(MAX_CLOCK_JUMP));
+        }
+    }
+
+    /**
+     * Returns whether the store's clock has not jumped forward during the last lease length. After such a jump all leases appear expired,
+     * so the workers first need time to renew them.
+     */
+    private boolean isClockStable(Instant time) {
+        long nanos = nanoTime.getAsLong();
+        Instant before = lastStoreTime;
+        if (before != null) {
+            Duration jump = Duration.between(before, time).minusNanos(nanos - lastTimeNanos);
+            if (jump.compareTo(MAX_CLOCK_JUMP) > 0) {
+                log.warn(
+                        "The clock of the task store jumped forward by {}. The recovery of tasks from lost nodes by lease expiry is delayed for {}, so that all "
+                                + "nodes can renew their leases",
+                        Durations.format(jump),
+                        Durations.format(lease.length()));
+                expiryPausedUntilNanos = nanos + lease.length().toNanos();
+            }
+        }
+        lastStoreTime = time;
+        lastTimeNanos = nanos;
+        return nanos - expiryPausedUntilNanos >= 0;
+    }
+
+    private void releaseWorkers(Set<String> incarnations, boolean haveDied) {
+        for (String incarnation : incarnations) {
+            if (store.releaseNode(incarnation, haveDied)) {
+                String event = haveDied ? "has died" : "has left the cluster";
+                log.info(
+                        "The node with incarnation {} {}; its durable tasks are reassigned",
+                        OneLine.of(incarnation),
+                        event);
+            }
+            // A node that is alive after all registers as a new worker, which must keep its tasks.
+            incarnations.remove(incarnation);
+        }
+    }
+
+    /** Recovers the tasks whose worker is no longer registered. Returns whether any task was changed. */
+    private boolean recoverAbandoned() {
+        boolean anyRecovered = false;
+        // A batch may be short because of large payloads. A task that cannot be changed waits for the next round.
+        Set<String> tried = new HashSet<>();
+        long recovered;
+        do {
+            List<TaskRecord> found = store.abandoned(BATCH_SIZE);
+            List<EndedWorker> workers = found.isEmpty() ? List.of() : store.endedWorkers();
+            List<TaskRecord> abandoned = found.stream()
+                    .filter(task -> tried.add(task.id()) && !wouldOverlap(task, workers))
+                    .toList();
+            Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
+            // Another node may have recovered a task meanwhile, and a third may have claimed it.
+            recovered = reportReassignments(writer.change(
+                    byId.keySet(),
+                    stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
+                            ? recover(stored, workers, store.now())
+                            : stored));
+            anyRecovered |= recovered > 0;
+        } while (recovered > 0);
+        return anyRecovered;
+    }
+
+    /**
+     * Returns whether the task or the next task of its limit would start while the task's node may still be executing the task. This
+     * matters only for exclusive and limited tasks.
+     */
+    private boolean wouldOverlap(TaskRecord task, List<EndedWorker> workers) {
+        return (task.isExclusive() || task.flow().ordered() || holdsLimit.test(task.task()))
+                && workers.stream().anyMatch(worker -> worker.mayStillRun() && task.isHeldBy(worker.id()));
+    }
+
+    /**
+     * Records the attempt as lost.
+     */
+    private TaskRecord recover(TaskRecord task, List<EndedWorker> workers, Instant now) {
+        String reason = "Node " + nodeOf(task)
+                + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
+        boolean excused = workers.stream().anyMatch(worker -> worker.wasStopping() && task.isHeldBy(worker.id()));
+        return Transitions.markLost(
+                excused ? Transitions.excuseAttempt(task, task.attempt()) : task, now, reason, DEATHS_TO_PARK);
+    }
+
+    private long reportReassignments(List<TaskChange> changes) {
+        List<TaskReassignedEvent> events = new ArrayList<>();
+        for (TaskChange change : changes) {
+            TaskRecord task = change.before();
+            events.add(new TaskReassignedEvent(
+                    task.task(), task.id(), nodeOf(task), change.after().state()));
+            FailureLog.logIfFailed(task, change.after(), null);
+        }
+        Map<String, Map<TaskState, Long>> byNode = events.stream()
+                .collect(Collectors.groupingBy(
+                        TaskReassignedEvent::fromNode,
+                        Collectors.groupingBy(TaskReassignedEvent::state, Collectors.counting())));
+        byNode.forEach((node, states) -> log.warn(
+                "Recovered the durable tasks of lost node {}; number of tasks by new state: {}. FAILED tasks "
+                        + "run again only if an operator retries them",
+                node,
+                states));
+        events.forEach(onReassigned);
+        return events.size();
+    }
+
+    private static String nodeOf(TaskRecord task) {
+        return task.lease() == null ? "unknown" : task.lease().nodeId();
+    }
+}

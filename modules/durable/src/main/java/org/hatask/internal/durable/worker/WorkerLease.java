@@ -1,0 +1,177 @@
+package org.hatask.internal.durable.worker;
+
+import java.time.Duration;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Registers this node in the task store as a worker and renews its lease. Other nodes take over the claimed tasks of a worker whose
+ * lease has expired. One lease covers all claimed tasks. A dedicated thread renews the lease five times per lease length, so neither
+ * the number of tasks nor a slow task delays a renewal.
+ *
+ * <p>Here a <em>worker</em> is one such registration, whether or not the node is the master.
+ * After losing its lease, the node registers under a new id.
+ *
+ * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of
+ * the length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
+ *
+ * <p>The lease's thread owns the state; any thread may read the state.
+ */
+public final class WorkerLease {
+
+    private static final Logger log = LoggerFactory.getLogger(WorkerLease.class);
+    private static final int RENEWALS_PER_LEASE = 5;
+
+    /** A failed renewal is retried at the next tick, so that a short store outage interrupts no task. */
+    private static final int TICKS_PER_RENEWAL = 6;
+
+    private final TaskStore store;
+    private final TaskStoreMonitor storeMonitor;
+    private final Node node;
+    private final Duration length;
+    private final LongSupplier nanoTime;
+    private final Runnable onChanged;
+    private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-durable-lease-"));
+    private int registrations;
+    private int ticksUntilRenewal;
+    private volatile @Nullable Renewal lastRenewal;
+
+    /**
+     * @param worker the registration
+     * @param sentNanos when the last successful renewal was sent
+     * @param heldSinceNanos since when the lease has been held without a gap
+     */
+    private record Renewal(String worker, long sentNanos, long heldSinceNanos) {}
+
+    /**
+     * @param storeMonitor receives the result of each renewal
+     * @param onChanged runs on the lease's thread when the lease has ended, is held again, or has a new worker id
+     */
+    WorkerLease(
+            TaskStore store,
+            TaskStoreMonitor storeMonitor,
+            Node node,
+            Duration length,
+            LongSupplier nanoTime,
+            Runnable onChanged) {
+        this.store = store;
+        this.storeMonitor = storeMonitor;
+        this.node = node;
+        this.length = length;
+        this.nanoTime = nanoTime;
+        this.onChanged = onChanged;
+    }
+
+    void start() {
+        long tick = length.toNanos() / RENEWALS_PER_LEASE / TICKS_PER_RENEWAL;
+        thread.scheduleWithFixedDelay(this::tick, 0, tick, TimeUnit.NANOSECONDS);
+    }
+
+    void tick() {
+        if (--ticksUntilRenewal <= 0) {
+            renew();
+        }
+    }
+
+    void renew() {
+        try {
+            storeMonitor.onRequestSent();
+            Renewal before = lastRenewal;
+            long sendNanos = nanoTime.getAsLong();
+            boolean wasHeld = false;
+            if (before != null && store.renew(before.worker(), length)) {
+                // Checked after the response, because the renewals of other nodes may have been as slow.
+                wasHeld = isHeld();
+                lastRenewal = new Renewal(before.worker(), sendNanos, wasHeld ? before.heldSinceNanos() : sendNanos);
+            } else {
+                if (before != null) {
+                    log.info(
+                            "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
+                            before.worker());
+                    lastRenewal = null;
+                    onChanged.run(); // Another node may already be executing the tasks that run here.
+                }
+                String worker = node.incarnation() + "." + ++registrations;
+                sendNanos = nanoTime.getAsLong();
+                store.register(worker, node.id(), node.incarnation(), length);
+                lastRenewal = new Renewal(worker, sendNanos, sendNanos);
+            }
+            ticksUntilRenewal = TICKS_PER_RENEWAL;
+            storeMonitor.onResponse();
+            if (!wasHeld) {
+                onChanged.run();
+            }
+        } catch (RuntimeException | Error e) {
+            if (e instanceof Error) {
+                GuardedScheduler.logFailure(e);
+            }
+            // Keep the thread running. The next renewal may succeed, and no task starts without a lease.
+            storeMonitor.onFailure(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Returns the worker id under which this node may hold tasks now, or null if the lease may have ended. */
+    @Nullable
+    String worker() {
+        Renewal current = lastRenewal;
+        return current != null && nanoTime.getAsLong() - current.sentNanos() < length.toNanos() * 2 / 3
+                ? current.worker()
+                : null;
+    }
+
+    Duration length() {
+        return length;
+    }
+
+    boolean isHeld() {
+        return worker() != null;
+    }
+
+    /** Returns whether the lease is held now under this worker id. */
+    boolean isHeldBy(String worker) {
+        return worker.equals(worker());
+    }
+
+    /** Returns whether the store has responded without a gap for a whole lease length, so that other nodes could renew too. */
+    boolean isStable() {
+        Renewal current = lastRenewal;
+        return current != null && isHeld() && nanoTime.getAsLong() - current.heldSinceNanos() >= length.toNanos();
+    }
+
+    /** Stops renewing, so that the registration expires. */
+    void stopRenewing() {
+        thread.shutdownNow();
+    }
+
+    /** Stops renewing, and then removes the registration. */
+    void release() {
+        stopRenewing();
+        try {
+            if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {
+                log.debug("A lease renewal is still in progress; releasing the lease anyway");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        Renewal last = lastRenewal;
+        lastRenewal = null;
+        if (last != null) {
+            try {
+                store.release(last.worker());
+            } catch (RuntimeException e) {
+                log.warn(
+                        "This node's lease in the task store could not be released. Other nodes take over its "
+                                + "unfinished durable tasks, at the latest when the lease expires. Cause: {}",
+                        e.getMessage());
+            }
+        }
+    }
+}

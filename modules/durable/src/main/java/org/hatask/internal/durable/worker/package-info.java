@@ -1,0 +1,10 @@
+/**
+ * Claims and executes stored tasks, and recovers the tasks of lost nodes. The child of a batch and the run of a schedule are ordinary tasks here.
+ *
+ * <p>A <em>worker</em> is a node's registration in the task store, whether or not the node is the master. A <em>claim</em> reserves a task for
+ * a worker, and a <em>slot</em> is the capacity to execute one task. A <em>step</em> derives the next record of a task from the current one.
+ */
+@NullMarked
+package org.hatask.internal.durable.worker;
+
+import org.jspecify.annotations.NullMarked;

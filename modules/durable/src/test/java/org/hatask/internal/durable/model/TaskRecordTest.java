@@ -1,0 +1,326 @@
+package org.hatask.internal.durable.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.flow.HaltedKeys;
+import org.hatask.internal.durable.submit.FailureHandlers;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestFactory;
+
+class TaskRecordTest {
+
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00.123Z");
+    private static final Instant LATER = NOW.plusSeconds(1);
+    private static final Lease LEASE = new Lease("w.1", "n1");
+    private static final TaskFailure THREW = new TaskFailure(TaskFailure.Kind.THREW, "no", "{}");
+
+    private static TaskRecord pending(int maxAttempts) {
+        return TaskRecord.submitted(
+                "id", "mail", "()void", "[]", NOW, "n1", null, Duration.ZERO, Duration.ofMinutes(1), maxAttempts);
+    }
+
+    private static TaskRecord running(int maxAttempts) {
+        return pending(maxAttempts).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN);
+    }
+
+    private static TaskRecord restarted(TaskRecord task) {
+        return task.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
+    }
+
+    private static Map<TaskState, TaskRecord> oneOfEach() {
+        Map<TaskState, TaskRecord> records = new EnumMap<>(TaskState.class);
+        records.put(TaskState.STAGED, pending(2).edit(draft -> draft.state = TaskState.STAGED));
+        records.put(TaskState.PENDING, pending(2));
+        records.put(TaskState.RUNNING, running(2));
+        records.put(TaskState.RETRY_WAIT, Transitions.markFailed(running(2), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.SUCCEEDED, Transitions.markSucceeded(running(2), NOW, "1"));
+        records.put(TaskState.FAILED, Transitions.markFailed(running(1), NOW, THREW, Duration.ofSeconds(1)));
+        records.put(TaskState.CANCELLED, Transitions.cancel(pending(2), NOW));
+        records.put(
+                TaskState.PARKED,
+                Transitions.park(pending(2).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN), NOW, "unreadable"));
+        return records;
+    }
+
+    @Test
+    void thereIsARecordOfEachState() {
+        oneOfEach().forEach((state, task) -> assertThat(task.state()).isEqualTo(state));
+        assertThat(oneOfEach()).hasSize(TaskState.values().length);
+    }
+
+    /** The complete transition table. Every transition that is not listed here must be rejected. */
+    @TestFactory
+    Stream<DynamicTest> everyOtherStepIsRefused() {
+        Map<String, UnaryOperator<TaskRecord>> steps = new LinkedHashMap<>();
+        steps.put("claimedBy", task -> task.claimedBy(LEASE, NOW, 0, NodeLoss.RERUN));
+        steps.put("release", task -> Transitions.release(task, NOW));
+        steps.put("succeeded", task -> Transitions.markSucceeded(task, NOW, "1"));
+        steps.put("failed", task -> Transitions.markFailed(task, NOW, THREW, null));
+        steps.put("failed for now", task -> Transitions.markFailed(task, NOW, THREW, Duration.ZERO));
+        steps.put("lost", task -> Transitions.markLost(task, NOW, "gone", 2));
+        steps.put("interrupted", task -> Transitions.markInterrupted(task, NOW, "stopped"));
+        steps.put("cancelled", task -> Transitions.markCancelled(task, NOW));
+        steps.put("cancel", task -> Transitions.cancel(task, NOW));
+        steps.put("expired", task -> Transitions.markExpired(task, NOW));
+        steps.put("parked", task -> Transitions.park(task, NOW, "unreadable"));
+        steps.put("retried", task -> Transitions.retry(task, NOW));
+        steps.put("reported", task -> Transitions.withProgress(task, "half"));
+        Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
+                Map.entry(
+                        "claimedBy",
+                        Map.of(TaskState.PENDING, TaskState.RUNNING, TaskState.RETRY_WAIT, TaskState.RUNNING)),
+                Map.entry("release", Map.of(TaskState.RUNNING, TaskState.PENDING)),
+                Map.entry("succeeded", Map.of(TaskState.RUNNING, TaskState.SUCCEEDED)),
+                Map.entry("failed", Map.of(TaskState.RUNNING, TaskState.FAILED)),
+                Map.entry("failed for now", Map.of(TaskState.RUNNING, TaskState.RETRY_WAIT)),
+                Map.entry("lost", Map.of(TaskState.RUNNING, TaskState.PENDING)),
+                Map.entry("interrupted", Map.of(TaskState.RUNNING, TaskState.PENDING)),
+                Map.entry("cancelled", Map.of(TaskState.RUNNING, TaskState.CANCELLED)),
+                Map.entry(
+                        "cancel",
+                        Map.of(
+                                TaskState.PENDING,
+                                TaskState.CANCELLED,
+                                TaskState.RUNNING,
+                                TaskState.RUNNING,
+                                TaskState.RETRY_WAIT,
+                                TaskState.CANCELLED,
+                                TaskState.FAILED,
+                                TaskState.CANCELLED,
+                                TaskState.PARKED,
+                                TaskState.CANCELLED)),
+                Map.entry(
+                        "expired", Map.of(TaskState.PENDING, TaskState.FAILED, TaskState.RETRY_WAIT, TaskState.FAILED)),
+                Map.entry("parked", Map.of(TaskState.RUNNING, TaskState.PARKED)),
+                Map.entry("retried", Map.of(TaskState.FAILED, TaskState.PENDING, TaskState.PARKED, TaskState.PENDING)),
+                Map.entry("reported", Map.of(TaskState.RUNNING, TaskState.RUNNING)));
+        return steps.keySet().stream().flatMap(step -> EnumSet.allOf(TaskState.class).stream()
+                .map(state -> DynamicTest.dynamicTest(state + " " + step, () -> {
+                    @Nullable TaskState next = allowed.get(step).get(state);
+                    TaskRecord task = oneOfEach().get(state);
+                    if (next != null) {
+                        assertThat(steps.get(step).apply(task).state()).isEqualTo(next);
+                    } else {
+                        assertThatIllegalStateException()
+                                .isThrownBy(() -> steps.get(step).apply(task));
+                    }
+                })));
+    }
+
+    @Test
+    void cancellingResolvesAFailureButADismissedFailureIsFinal() {
+        TaskRecord failed = oneOfEach().get(TaskState.FAILED);
+
+        assertThat(Transitions.cancel(failed, LATER).failedAt()).isNull();
+        assertThatIllegalStateException()
+                .isThrownBy(() -> Transitions.cancel(Transitions.dismissFailure(failed), LATER));
+    }
+
+    @Test
+    void eachClaimHasANewNumberAlsoAfterARelease() {
+        TaskRecord first = running(1);
+        TaskRecord second = restarted(Transitions.release(first, NOW));
+
+        assertThat(second.claimNo()).isEqualTo(2);
+        assertThat(second.hasClaimOf(first)).isFalse();
+        assertThat(Transitions.cancel(second, NOW).hasClaimOf(second)).isTrue();
+    }
+
+    @Test
+    void onlyHeldTasksHaveAHolderAndOnlyFinalOnesAnEnd() {
+        oneOfEach().forEach((state, task) -> {
+            assertThat(task.lease() != null).as(state + " is held").isEqualTo(state == TaskState.RUNNING);
+            assertThat(task.endedAt() != null).as(state + " has ended").isEqualTo(state.isFinal());
+        });
+    }
+
+    @Test
+    void aFailedAttemptWithoutRetryIsTheEnd() {
+        TaskRecord failed = Transitions.markFailed(running(1), LATER, THREW, Duration.ZERO);
+        assertThat(failed.state()).isEqualTo(TaskState.FAILED);
+        assertThat(failed.failure()).isEqualTo(THREW);
+        assertThat(failed.endedAt()).isEqualTo(LATER);
+        assertThat(failed.attempts().get(0).end()).isEqualTo(TaskAttempt.End.FAILED);
+    }
+
+    @Test
+    void aFailedAttemptWithRetryWaitsForItsPause() {
+        TaskRecord waiting = Transitions.markFailed(running(2), LATER, THREW, Duration.ofSeconds(5));
+        assertThat(waiting.dueAt()).isEqualTo(LATER.plusSeconds(5));
+        assertThat(waiting.isDue(LATER.plusMillis(4999))).isFalse();
+        assertThat(waiting.isDue(LATER.plusSeconds(5))).isTrue();
+        TaskRecord second = waiting.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
+        assertThat(second.attempt()).isEqualTo(2);
+        assertThat(Transitions.markFailed(second, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.FAILED);
+    }
+
+    @Test
+    void aReleasedTaskHasUsedNoAttempt() {
+        TaskRecord back = Transitions.release(running(1), LATER);
+        assertThat(back.attempts()).isEmpty();
+        assertThat(back.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN).attempt()).isEqualTo(1);
+    }
+
+    @Test
+    void withFailALostOrInterruptedAttemptIsAFailureOfUnknownOutcomeEvenWithRetry() {
+        TaskRecord running = pending(5).claimedBy(LEASE, NOW, 0, NodeLoss.FAIL);
+        assertThat(Transitions.markInterrupted(running, LATER, "stopped").state())
+                .isEqualTo(TaskState.FAILED);
+        assertThat(Transitions.markFailed(running, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.RETRY_WAIT);
+        TaskRecord lost = Transitions.markLost(running, LATER, "node n1 has left", 2);
+        assertThat(lost.state()).isEqualTo(TaskState.FAILED);
+        assertThat(lost.failure().kind()).isEqualTo(TaskFailure.Kind.OUTCOME_UNKNOWN);
+        assertThat(lost.attempts().get(0).end()).isEqualTo(TaskAttempt.End.LOST);
+    }
+
+    @Test
+    void aLostAttemptIsFollowedByAnotherAndTheSecondDeathIsTheLast() {
+        TaskRecord lost = Transitions.markLost(running(1), LATER, "node n1 has left", 2);
+        assertThat(lost.state()).isEqualTo(TaskState.PENDING);
+        assertThat(lost.isDue(LATER)).isTrue();
+        TaskRecord parked =
+                Transitions.markLost(lost.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN), LATER, "node n2 has left", 2);
+        assertThat(parked.state()).isEqualTo(TaskState.PARKED);
+        assertThat(parked.failure().kind()).isEqualTo(TaskFailure.Kind.POISON);
+    }
+
+    @Test
+    void theStopOfANodeIsNoDeath() {
+        TaskRecord lost = Transitions.markLost(
+                Transitions.excuseAttempt(running(5), 1), LATER, "node n1 was killed while it drained", 2);
+        assertThat(lost.nodeDeaths()).isZero();
+        assertThat(Transitions.markLost(lost.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN), LATER, "died", 2)
+                        .state())
+                .isEqualTo(TaskState.PENDING);
+    }
+
+    @Test
+    void aCancelledTaskIsNotTriedAgainButASuccessStands() {
+        TaskRecord asked = Transitions.cancel(running(5), LATER);
+        assertThat(asked.cancelRequested()).isTrue();
+        assertThat(Transitions.markLost(asked, LATER, "died", 2).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.release(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        for (TaskFailure.Kind kind : TaskFailure.Kind.values()) {
+            TaskRecord threw = Transitions.markFailed(asked, LATER, new TaskFailure(kind, "no", null), Duration.ZERO);
+            assertThat(threw.state()).isEqualTo(TaskState.CANCELLED);
+            assertThat(FailureHandlers.isNewFailure(asked, threw)).isFalse();
+            assertThat(HaltedKeys.halts(threw)).isFalse();
+        }
+        assertThat(Transitions.markCancelled(asked, LATER).state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(Transitions.markSucceeded(asked, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+    }
+
+    @Test
+    void anOperatorsRetryBeginsAnew() {
+        TaskRecord failed = Transitions.markFailed(running(1), NOW, THREW, null);
+        TaskRecord again = Transitions.retry(failed, LATER);
+        assertThat(again.isDue(LATER)).isTrue();
+        assertThat(again.failure()).isNull();
+        TaskRecord second = again.claimedBy(LEASE, LATER, 0, NodeLoss.RERUN);
+        assertThat(second.attempt()).isEqualTo(2);
+        assertThat(Transitions.markSucceeded(second, LATER, "1").state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(second.failures()).isZero();
+    }
+
+    @Test
+    void theTimeToLiveFailsATaskThatHasNotStarted() {
+        TaskRecord task = pending(1);
+        assertThat(task.isOutdated(NOW.plusSeconds(59))).isFalse();
+        assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();
+        assertThat(task.isDue(NOW.plusSeconds(60))).isFalse();
+        assertThat(running(1).isOutdated(NOW.plusSeconds(60))).isFalse();
+        assertThat(Transitions.markExpired(task, LATER).failure().kind()).isEqualTo(TaskFailure.Kind.EXPIRED);
+    }
+
+    @Test
+    void onlyTheFirstAndTheNewestAttemptsAreKept() {
+        TaskRecord task = pending(1000);
+        for (int i = 1; i <= 100; i++) {
+            task = Transitions.markFailed(task.claimedBy(LEASE, NOW, i, NodeLoss.RERUN), NOW, THREW, Duration.ZERO);
+            assertThat(task.attempt()).isEqualTo(i);
+        }
+        assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
+        assertThat(task.attempts().get(0).number()).isEqualTo(1);
+        assertThat(task.attempts().get(1).number()).isEqualTo(82);
+        assertThat(task.attempts()).extracting(TaskAttempt::end).containsOnly(TaskAttempt.End.FAILED);
+    }
+
+    @Test
+    void timesAreOfMilliseconds() {
+        Instant precise = Instant.parse("2026-01-01T00:00:00.123456789Z");
+        TaskRecord task = TaskRecord.submitted(
+                "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
+        assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
+        TaskRecord ended = Transitions.markSucceeded(task.claimedBy(LEASE, precise, 0, NodeLoss.RERUN), precise, "1");
+        assertThat(ended.endedAt()).isEqualTo(NOW);
+        assertThat(ended.attempts().get(0).startedAt()).isEqualTo(NOW);
+        assertThat(ended.attempts().get(0).endedAt()).isEqualTo(NOW);
+    }
+
+    @Test
+    void interruptionsUseUpNoAttempt() {
+        TaskRecord task = running(2);
+        for (int i = 0; i < 2 * TaskRecord.MAX_ATTEMPTS_KEPT; i++) {
+            task = Transitions.markInterrupted(task, LATER, "stopped");
+            assertThat(task.isDue(LATER)).isTrue();
+            task = restarted(task);
+        }
+
+        task = Transitions.markFailed(task, LATER, THREW, Duration.ZERO);
+        assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);
+        task = restarted(Transitions.markLost(restarted(task), LATER, "died", 2));
+        assertThat(Transitions.markFailed(task, LATER, THREW, Duration.ZERO).state())
+                .isEqualTo(TaskState.FAILED);
+    }
+
+    @Test
+    void aNodeThatHasSurvivedTakesItsDeathBackOnce() {
+        TaskRecord parked =
+                Transitions.markLost(restarted(Transitions.markLost(running(1), LATER, "frozen", 2)), LATER, "died", 2);
+
+        TaskRecord excused = Transitions.excuseAttempt(parked, 1);
+
+        assertThat(excused.isDue(LATER)).isTrue();
+        assertThat(excused.nodeDeaths()).isOne();
+        assertThat(Transitions.excuseAttempt(excused, 1)).isSameAs(excused);
+        assertThat(Transitions.markLost(restarted(excused), LATER, "died", 2).state())
+                .isEqualTo(TaskState.PARKED);
+    }
+
+    @Test
+    void theTimeToLiveLetsAnInterruptedAttemptContinueAndStillEndsRetries() {
+        Instant tooLate = NOW.plusSeconds(60);
+        TaskRecord interrupted = Transitions.markInterrupted(running(3), LATER, "stopped");
+        assertThat(interrupted.isDue(tooLate)).isTrue();
+        assertThat(Transitions.release(restarted(interrupted), LATER).isDue(tooLate))
+                .isTrue();
+
+        TaskRecord failed = Transitions.markFailed(restarted(interrupted), LATER, THREW, Duration.ZERO);
+        assertThat(failed.isOutdated(tooLate)).isTrue();
+        assertThat(Transitions.release(restarted(failed), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
+    }
+
+    @Test
+    void errorsOfTheEngineUseUpAttempts() {
+        TaskRecord again = Transitions.markOutcomeUnknown(running(2), LATER, "not stored");
+        assertThat(Transitions.markOutcomeUnknown(restarted(again), LATER, "not stored")
+                        .state())
+                .isEqualTo(TaskState.FAILED);
+    }
+}

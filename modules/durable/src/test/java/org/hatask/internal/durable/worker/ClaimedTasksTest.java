@@ -1,0 +1,133 @@
+package org.hatask.internal.durable.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+
+import java.time.Duration;
+import java.util.List;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClaimedTasksTest {
+
+    private final TaskExecutor executor = mock();
+    private final TaskDefinition mail = mock();
+    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, executor, id -> false);
+    private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+    private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
+
+    @BeforeEach
+    void claimTwoTasksForOneSlot() {
+        when(mail.name()).thenReturn("mail");
+        when(executor.freeSlots("mail")).thenReturn(10);
+        tasks.add(List.of(first));
+        tasks.add(List.of(second));
+        assertThat(tasks.assignSlot()).isSameAs(first);
+    }
+
+    @Test
+    void aSlotIsFreeBeforeTheLastChangeIsWritten() {
+        assertThat(tasks.assignSlot()).isNull();
+
+        tasks.finish(first);
+
+        assertThat(tasks.assignSlot()).isSameAs(second);
+        assertThat(tasks.all()).containsExactly(first, second);
+    }
+
+    @Test
+    void onlyTasksThatFinishSoonAfterTheirClaimArePrefetched() {
+        tasks.finish(first);
+        assertThat(tasks.prefetchCount("mail")).as("while a task waits").isZero();
+
+        tasks.finish(tasks.assignSlot());
+        tasks.forgetSlowTasks(Duration.ofMillis(10).toNanos());
+        assertThat(tasks.prefetchCount("mail")).isEqualTo(2);
+        assertThat(tasks.prefetchCount("report")).isZero();
+
+        tasks.forgetSlowTasks(Duration.ofMillis(100).toNanos());
+        assertThat(tasks.prefetchCount("mail")).isZero();
+    }
+
+    @Test
+    void aFreeSlotGoesToTheHighestRank() {
+        ClaimedTask urgent = new ClaimedTask("w.1", mail, mock(), 0, 1, List.of());
+        tasks.add(List.of(urgent));
+
+        tasks.finish(first);
+
+        assertThat(tasks.assignSlot()).isSameAs(urgent);
+    }
+
+    private ClaimedTask afterDeaths(int deaths) {
+        TaskRecord record = mock();
+        when(record.nodeDeaths()).thenReturn(deaths);
+        return new ClaimedTask("w.1", mail, record, 0, 0, List.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 2", "2, 1", "1, 2"})
+    void aSuspectStartsOnlyAfterTheReleaseOfAConflictingSuspectIsWritten(int deaths, int otherDeaths) {
+        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, executor, id -> false);
+        ClaimedTask kept = afterDeaths(deaths);
+        ClaimedTask other = afterDeaths(otherDeaths);
+
+        assertThat(node.add(List.of(kept, other))).containsExactly(other);
+        assertThat(node.assignSlot()).isNull();
+
+        node.remove(other, true);
+        assertThat(node.assignSlot()).isSameAs(kept);
+        assertThat(node.maxNodeDeaths()).isLessThan(otherDeaths);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, false", "2, 0, false", "0, 2, false", "2, 2, true"})
+    void otherTasksRunTogether(int deaths, int otherDeaths, boolean awaitsResult) {
+        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, executor, id -> awaitsResult);
+
+        for (ClaimedTask claimed : List.of(afterDeaths(deaths), afterDeaths(otherDeaths))) {
+            assertThat(node.add(List.of(claimed))).isEmpty();
+            assertThat(node.assignSlot()).isSameAs(claimed);
+        }
+    }
+
+    @Test
+    void finishingATaskTwiceThrowsAndFreesNoSecondSlot() {
+        tasks.finish(first);
+        tasks.assignSlot();
+
+        assertThatIllegalStateException().isThrownBy(() -> tasks.finish(first));
+        assertThat(tasks.capacity(List.of("mail"))).containsEntry("mail", 0);
+    }
+
+    @Test
+    void anAttemptWhoseOutcomeWasNotWrittenIsRememberedUntilItIsReconciled() {
+        tasks.start(first, mock());
+        tasks.finish(first);
+        tasks.remove(first, false);
+
+        assertThat(tasks.all()).containsExactly(second);
+        assertThat(tasks.unrecordedTasks()).containsExactly(first);
+        tasks.markReconciled(first);
+        assertThat(tasks.unrecordedTasks()).isEmpty();
+    }
+
+    @Test
+    void closingPreventsStartsAndEndsWithTheLastChange() {
+        assertThat(tasks.close()).containsExactly(second);
+        assertThat(tasks.start(first, mock())).isFalse();
+
+        tasks.remove(second, true);
+        tasks.finish(first);
+        assertThat(tasks.emptyFuture()).isNotDone();
+        tasks.remove(first, true);
+        assertThat(tasks.emptyFuture()).isDone();
+    }
+}

@@ -1,0 +1,69 @@
+package org.hatask.internal.durable.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatException;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.dispatch.TaskStatistics;
+import org.hatask.internal.durable.FlakyStore;
+import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class ActivityRecorderTest {
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.openWithClock(() -> Instant.parse("2026-03-01T02:00:30Z"));
+    private final FlakyStore network = new FlakyStore(store);
+    private final Map<String, TaskStatistics.Totals> calls = new HashMap<>();
+    private final AtomicLong nanos = new AtomicLong();
+    private final ActivityRecorder recorder =
+            new ActivityRecorder(network.store(), () -> Map.copyOf(calls), nanos::get);
+
+    private ActivityHistory.Series history() {
+        return ActivityHistory.read(store, name -> name).tasks().get("mail");
+    }
+
+    @Test
+    void aNodeWritesOnlyNewFiguresAndNotTooOften() {
+        recorder.countBacklog(Map.of("mail", 7L));
+        recorder.tick();
+        network.set(FlakyStore.NetworkState.DISCONNECTED, "saveActivity"::equals);
+
+        recorder.countBacklog(Map.of("mail", 7L));
+        recorder.flush();
+        calls.put("mail", new TaskStatistics.Totals(3, 0, 0));
+        recorder.tick();
+
+        network.set(FlakyStore.NetworkState.CONNECTED);
+        nanos.addAndGet(ActivityRecorder.SAVE_INTERVAL.toNanos());
+        recorder.tick();
+        assertThat(history().succeeded()).hasSize(60).endsWith(0L, 3L);
+        assertThat(history().backlog()).endsWith(7L);
+
+        network.set(FlakyStore.NetworkState.DISCONNECTED);
+        recorder.flush();
+    }
+
+    @Test
+    void aWriteWhoseResponseIsLostCountsOnceAndCorruptRecordsAreLeftOut() {
+        calls.put("mail", new TaskStatistics.Totals(3, 2, 1));
+        network.set(FlakyStore.NetworkState.RESPONSES_LOST, "saveActivity"::equals);
+        assertThatException().isThrownBy(recorder::tick);
+        network.set(FlakyStore.NetworkState.CONNECTED);
+        recorder.tick();
+        new ActivityRecorder(store, () -> calls, nanos::get).tick();
+        store.saveActivity(new ActivityRecord(store.now(), "corrupt", "{\"tasks\":{\"mail\":null}}"), Instant.EPOCH);
+
+        assertThat(history().succeeded()).endsWith(6L);
+        assertThat(history().failed()).endsWith(4L);
+        assertThat(history().retried()).endsWith(2L);
+    }
+}

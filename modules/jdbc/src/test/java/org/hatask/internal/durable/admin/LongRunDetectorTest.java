@@ -1,0 +1,132 @@
+package org.hatask.internal.durable.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.Tasks;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class LongRunDetectorTest {
+
+    static class Jobs {
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void export() {}
+
+        @HaTask(delivery = Delivery.DURABLE, slowAfter = "5s")
+        public void mail() {}
+    }
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private Instant now = Instant.parse("2026-01-01T00:00:00Z");
+    private final InstantSource time = () -> now;
+    private final TaskStore store = stores.openWithClock(time);
+    private final LongRunDetector longRuns = new LongRunDetector(
+            store,
+            new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
+            run -> run.id().equals("monthly") ? List.of(Duration.ofSeconds(20)) : List.of());
+
+    private void submitAndStart(String task, String id) {
+        store.submit(List.of(TaskRecord.submitted(id, task, "()void", "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        start(id);
+    }
+
+    private void start(String id) {
+        change(id, task -> task.claimedBy(new Lease("w.1", "n2"), now, 0, NodeLoss.RERUN));
+    }
+
+    private void change(String id, UnaryOperator<TaskRecord> step) {
+        TestWrites.writeAll(store, store.find(List.of(id)).stream().map(step).toList());
+    }
+
+    private void succeedAfter(long seconds, String id) {
+        now = now.plusSeconds(seconds);
+        change(id, task -> Transitions.markSucceeded(task, now, "null"));
+    }
+
+    private List<String> foundAfter(long seconds) {
+        now = now.plusSeconds(seconds);
+        longRuns.check();
+        return longRuns.longRuns().stream()
+                .map(run -> run.id() + " on " + run.node())
+                .toList();
+    }
+
+    @Test
+    void aFirstRunIsReportedAfterTheDefaultTimeoutUntilItFinishes() {
+        submitAndStart("bean.export", "a");
+        assertThat(foundAfter(599)).isEmpty();
+        submitAndStart("bean.export", "b");
+
+        assertThat(foundAfter(2)).containsExactly("a on n2");
+        succeedAfter(0, "a");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
+    void theOldestRunIsFoundBehindFullPagesOfNewerRunsAndReportedUntilItFinishes() {
+        submitAndStart("bean.export", "hanging");
+        now = now.plusSeconds(601);
+        for (int i = 0; i < 2 * TaskQuery.MAX; i++) {
+            submitAndStart("bean.export", "young" + i);
+        }
+
+        // A round reads only one page.
+        assertThat(foundAfter(0)).isEmpty();
+        assertThat(foundAfter(0)).isEmpty();
+        for (int round = 0; round < 4; round++) {
+            assertThat(foundAfter(0)).containsExactly("hanging on n2");
+        }
+        succeedAfter(0, "hanging");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
+    void aRunIsComparedWithTheLongestRecentRun() {
+        submitAndStart("bean.export", "a");
+        succeedAfter(3600, "a");
+        submitAndStart("bean.export", "b");
+        succeedAfter(1, "b");
+        submitAndStart("bean.export", "c");
+
+        assertThat(foundAfter(3 * 3600)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("c on n2");
+    }
+
+    @Test
+    void aRunThatContinuedFromACheckpointIsNoMeasure() {
+        submitAndStart("bean.export", "a");
+        change("a", task -> Transitions.markInterrupted(task, now, "stopped"));
+        start("a");
+        succeedAfter(1, "a");
+        submitAndStart("bean.export", "b");
+
+        assertThat(foundAfter(300)).isEmpty();
+    }
+
+    @Test
+    void aRunIsComparedWithEarlierRunsWhoseTasksAreDeleted() {
+        submitAndStart("bean.export", "monthly");
+
+        assertThat(foundAfter(60)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("monthly on n2");
+    }
+}

@@ -1,0 +1,86 @@
+package org.hatask.internal.durable.submit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.HaException;
+import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class ResultPollerTest {
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    private final TaskStore store = stores.open();
+    private final List<Runnable> callbacks = new ArrayList<>();
+    private final AtomicLong nanos = new AtomicLong();
+    private final ResultPoller watch = new ResultPoller(store, callbacks::add, nanos::get);
+
+    private TaskRecord submit(String id) {
+        return store.submit(List.of(TaskRecord.submitted(
+                        id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)))
+                .get(0);
+    }
+
+    @Test
+    void aResultIsPassedToSlowCallbacksOnlyOnce() {
+        TaskRecord task = submit("t");
+        CompletableFuture<TaskRecord> first = watch.register("t");
+        CompletableFuture<TaskRecord> second = watch.register("t");
+        TestWrites.write(store, Transitions.cancel(task, store.now()));
+
+        for (int i = 0; i < 10; i++) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            watch.poll();
+        }
+        assertThat(callbacks).hasSize(2);
+
+        callbacks.forEach(Runnable::run);
+        assertThat(first).isCompletedWithValueMatching(end -> end.id().equals("t"));
+        assertThat(second).isCompleted();
+    }
+
+    @Test
+    void aWaitForAnUnknownTaskFailsOnceAfterATimeout() {
+        CompletableFuture<TaskRecord> end = watch.register("nobody");
+        watch.poll();
+        assertThat(callbacks).isEmpty();
+
+        for (int i = 0; i < 10; i++) {
+            nanos.addAndGet(Duration.ofSeconds(1).toNanos());
+            watch.poll();
+        }
+        assertThat(callbacks).hasSize(1);
+
+        callbacks.get(0).run();
+        assertThat(end).isCompletedExceptionally();
+    }
+
+    /** Includes futures whose completion is still queued in the callback executor. */
+    @Test
+    void closingFailsThePendingWaitsOnTheCallbackThreads() {
+        submit("t");
+        CompletableFuture<TaskRecord> end = watch.register("t");
+
+        watch.close();
+
+        assertThat(end).isNotDone();
+        callbacks.forEach(Runnable::run);
+        assertThat(end).isCompletedExceptionally();
+        assertThat(watch.register("t"))
+                .failsWithin(Duration.ofSeconds(1))
+                .withThrowableThat()
+                .havingCause()
+                .isInstanceOf(HaException.class);
+    }
+}

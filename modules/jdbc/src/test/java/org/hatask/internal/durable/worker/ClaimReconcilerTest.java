@@ -1,0 +1,80 @@
+package org.hatask.internal.durable.worker;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.never;
+import static org.mockito.Mockito.verify;
+import static org.mockito.Mockito.when;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.hatask.NodeLoss;
+import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+@ExtendWith(OutputCaptureExtension.class)
+class ClaimReconcilerTest {
+
+    @RegisterExtension
+    private final H2Stores stores = new H2Stores();
+
+    @Test
+    void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
+        TaskStore store = stores.open();
+        TaskRecord running = TaskRecord.submitted(
+                        "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
+        store.submit(List.of(running));
+        WorkerLease lease = mock();
+        when(lease.worker()).thenReturn("w.1");
+        ClaimedTask unrecorded = mock();
+        when(unrecorded.record()).thenReturn(running);
+        when(unrecorded.isAttemptOf(any())).thenReturn(true);
+        ClaimedTasks claimedTasks = mock();
+        when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
+
+        new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock()).reconcile();
+
+        assertThat(output).contains("Durable task mail d1 is FAILED");
+    }
+
+    /** A transaction at REPEATABLE READ cannot store its success in a row that has changed since its snapshot. */
+    @Test
+    void aNodeThatWakesUpChangesARunningTaskOnlyToKeepItFromBeingParked() {
+        TaskStore store = stores.open();
+        TaskRecord frozen = TaskRecord.submitted(
+                        "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
+        store.submit(List.of(frozen));
+        UnaryOperator<TaskRecord> takeOver = task -> Transitions.markLost(task, store.now(), "Lost.", 3)
+                .claimedBy(new Lease("w.2", "n2"), store.now(), 0, NodeLoss.RERUN);
+        WorkerLease lease = mock();
+        when(lease.worker()).thenReturn("w.3");
+        ClaimedTask unrecorded = mock();
+        when(unrecorded.record()).thenReturn(frozen);
+        ClaimedTasks claimedTasks = mock();
+        when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
+        ClaimReconciler reconciler =
+                new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock());
+
+        TaskRecord rerun = store.change("d1", takeOver).orElseThrow().after();
+        reconciler.reconcile();
+        assertThat(store.find(List.of("d1"))).containsExactly(rerun);
+        verify(claimedTasks, never()).markReconciled(unrecorded);
+
+        store.change("d1", takeOver);
+        reconciler.reconcile();
+        assertThat(store.find(List.of("d1")).get(0).nodeDeaths()).isOne();
+        verify(claimedTasks).markReconciled(unrecorded);
+    }
+}
