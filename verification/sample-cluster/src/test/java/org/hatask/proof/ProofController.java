@@ -63,6 +63,11 @@ class ProofController {
         return manager.retry(id).isPresent();
     }
 
+    @PostMapping("/cancelled/{id}")
+    boolean cancel(@PathVariable String id) {
+        return tasks.cancel(id);
+    }
+
     @ExceptionHandler
     @ResponseStatus(HttpStatus.SERVICE_UNAVAILABLE)
     String refused(HaException e) {

@@ -1,5 +1,6 @@
 package org.hatask.benchmarks.durable;
 
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -68,7 +69,8 @@ final class FullTables {
                 values.add("left(md5(id || n / %d), length(id) - 6) || '-d' || to_hex(n)"
                         .formatted(TASKS_PER_INCARNATION));
             } else if (isTime(table, taskId, column)) {
-                values.add("%s - (%d - n) * %d / %d".formatted(column, copies, PERIOD.toMillis(), copies));
+                values.add("%s - (%d - n) * %d / %d * INTERVAL '1 millisecond'"
+                        .formatted(column, copies, PERIOD.toMillis(), copies));
             } else {
                 values.add(column);
             }
@@ -86,8 +88,7 @@ final class FullTables {
     private boolean isTime(String table, String taskId, String column) {
         Object value = jdbc.queryForObject(
                 "SELECT %s FROM public.%s WHERE id = ?".formatted(column, table), Object.class, taskId);
-        // Times are stored as milliseconds since 1970.
-        return value instanceof Long millis && millis > 1e12 && millis < 1e13;
+        return value instanceof Timestamp;
     }
 
     /** Creates the indexes, which is faster after the rows. Then does the work that the database would otherwise do during the measurement. */

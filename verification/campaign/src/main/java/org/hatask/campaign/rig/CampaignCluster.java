@@ -401,7 +401,7 @@ public final class CampaignCluster implements AutoCloseable {
         return new LedgerTable(taskStoreUrl).read();
     }
 
-    /** Retries the tasks that two faults have parked, as an operator would. Returns whether the ledger has settled. */
+    /** Retries the tasks that three faults have parked, as an operator would. Returns whether the ledger has settled. */
     private boolean settleLedger() {
         Polling.pause(Duration.ofMillis(500));
         LedgerAudit ledger = ledger();

@@ -122,7 +122,7 @@ class BusyDayIT extends ProcessTest {
     private void fillBacklog(NodeProcess node) {
         post(node, "/reminders?count=1&characters=10").join();
         String columns =
-                "cluster, version, task, signature, state, submitted_at, submitted_by, due_at, max_attempts, attempts_before,"
+                "cluster, task, signature, state, submitted_at, submitted_by, due_at, max_attempts, attempts_before,"
                         + " node_deaths, cancel_requested, arguments, attempts";
         jdbc.update("INSERT INTO ha_task (id, " + columns + ") SELECT 'copy-' || n, " + columns
                 + " FROM ha_task, generate_series(2, " + BACKLOG + ") n WHERE task = 'remind'");

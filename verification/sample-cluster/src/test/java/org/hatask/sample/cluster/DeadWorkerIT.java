@@ -1,6 +1,7 @@
 package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,6 +35,7 @@ class DeadWorkerIT extends ProcessTest {
     private final ProofClient client = new ProofClient();
     private Path runs;
     private String task;
+    private String taskId;
     private int number;
 
     @Test
@@ -105,8 +107,19 @@ class DeadWorkerIT extends ProcessTest {
         awaitAgreement();
         // A node can only witness the death of a process that it has reached, and no status shows that it has.
         Polling.pause(Duration.ofSeconds(3));
-        client.submit(cluster.nodes().get(0), task, ++number, 900_000);
+        cancelPreviousTask();
+        taskId = client.submit(cluster.nodes().get(0), task, ++number, 900_000).id();
         return awaitStart(null);
+    }
+
+    /** After a second crash, that task would keep the measured task from restarting on the only remaining node. */
+    private void cancelPreviousTask() throws Exception {
+        if (taskId != null) {
+            NodeProcess node = cluster.nodes().get(0);
+            client.cancel(node, taskId);
+            await().atMost(TIMEOUT)
+                    .until(() -> client.find(node, List.of(taskId)).get(taskId).isOver());
+        }
     }
 
     private Duration timeToRestart(String what, NodeProcess worker, Runnable fault) {

@@ -62,6 +62,10 @@ final class ProofClient {
         post(node.uri().resolve("/retried/" + id), "");
     }
 
+    void cancel(NodeProcess node, String id) throws IOException, RefusedException {
+        post(node.uri().resolve("/cancelled/" + id), "");
+    }
+
     private String post(URI uri, String body) throws IOException, RefusedException {
         HttpRequest request = HttpRequest.newBuilder(uri)
                 .timeout(Duration.ofSeconds(15))

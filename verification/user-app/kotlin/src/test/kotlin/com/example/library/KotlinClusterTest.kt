@@ -107,7 +107,7 @@ class KotlinClusterTest {
             val tasks = bean<HaTasks>()
             val id = tasks.submit("catalog.reserve", BookId(1), emptyList<String>()).id()
             tasks.result(id, Lookup::class.java).get()
-            same(jdbc.update("update ha_task set result = ? where id = ?", json, id), 1)
+            same(jdbc.update("update ha_task_history set result = ? where id = ?", json, id), 1)
             return runCatching { tasks.result(id, Any::class.java).get() }.getOrElse { it.cause }
         }
         assertThat(forge("""[{".type":"com.example.library.Absent","count":7}]""")).isSameAs(Absent)
