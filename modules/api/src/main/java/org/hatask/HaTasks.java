@@ -68,7 +68,7 @@ public interface HaTasks {
      * <p>A child cannot have an idempotency key, and its result cannot be awaited inside {@code submissions}. Its delay and its time to
      * live count from its release.
      *
-     * <p>If a task calls this method, {@link TaskContext#wrap(Runnable)} adds children only in lambdas of the calling class, and only while the
+     * <p>If a task calls this method, {@link TaskContext#wrap(Runnable)} adds children only while the
      * task has no second call of this method open.
      *
      * @param then the name of the durable task that runs when all children have finished; its parameter is a {@link BatchResult}

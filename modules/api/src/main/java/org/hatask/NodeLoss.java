@@ -14,7 +14,8 @@ public enum NodeLoss {
 
     /**
      * A durable task or a scheduled run starts again and can read its {@linkplain TaskContext#checkpoint checkpoint}. This uses up
-     * none of its {@link Retry#maxAttempts()}. The method should be idempotent. A direct call starts again only if the task has
+     * none of its {@link Retry#maxAttempts()}. Changes in a {@code @Transactional} method commit once if they use the data source of the
+     * task store. Other effects should be idempotent. A direct call starts again only if the task has
      * {@link HaTask#retry()}.
      *
      * <p>The next attempt starts without a pause. A durable task also starts again if it fails because one of its direct calls was
