@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -76,6 +78,24 @@ class BatchesEndpointTest {
     @AfterAll
     static void stop() throws Exception {
         nodes.close();
+    }
+
+    @Proof
+    @Test
+    void theStatusReportsAQuarantinedChildUntilItsRowIsDeleted() {
+        HaTasks tasks = nodes.bean("n1", HaTasks.class);
+        JdbcTemplate jdbc = new JdbcTemplate(nodes.bean("n1", DataSource.class));
+        String id = submit("a");
+        awaitState(id, "SUCCEEDED");
+        String child = jdbc.queryForObject(
+                "SELECT id FROM ha_task_history WHERE batch_id = ? AND batch_index = 0", String.class, id);
+
+        jdbc.update("UPDATE ha_task_history SET attempts = 'x' WHERE id = ?", child);
+        assertThat(tasks.find(child)).isEmpty();
+        await().atMost(Duration.ofSeconds(30)).until(() -> endpoint.get("").toString().contains("rows-quarantined"));
+
+        jdbc.update("DELETE FROM ha_task_history WHERE id = ?", child);
+        await().atMost(Duration.ofSeconds(30)).until(() -> !endpoint.get("").toString().contains("rows-quarantined"));
     }
 
     @Test

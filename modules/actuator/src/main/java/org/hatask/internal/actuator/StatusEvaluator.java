@@ -356,6 +356,14 @@ final class StatusEvaluator {
                                 + tasks.why(),
                         null,
                         "Start a node that has the task with the same signature, or cancel the tasks"));
+        if (durable.quarantined() > 0) {
+            warn(
+                    Runbook.ROWS_QUARANTINED,
+                    null,
+                    "Corrupt rows of tasks or schedules are quarantined: " + TaskCounts.format(durable.quarantined()),
+                    null,
+                    "Repair or delete the rows, as the log describes");
+        }
         if (durable.withoutKey() > 0) {
             warn(
                     Runbook.DURABLE_TASKS_WITHOUT_KEY,

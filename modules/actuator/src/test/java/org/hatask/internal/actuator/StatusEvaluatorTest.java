@@ -45,7 +45,7 @@ class StatusEvaluatorTest {
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable =
-            new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, null);
+            new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -307,7 +307,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                0,
+                0, 0,
                 null);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -325,7 +325,7 @@ class StatusEvaluatorTest {
         for (int seconds : List.of(29, 30)) {
             CleanupBlocker blocker = new CleanupBlocker("the session with pid 7", Duration.ofSeconds(seconds), 50_000);
             durable = new DurableStatus(
-                    null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, blocker);
+                    null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker);
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
                     .hasSize(seconds - 29)
@@ -343,7 +343,7 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                0,
+                0, 0,
                 null);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -418,7 +418,7 @@ class StatusEvaluatorTest {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
                 durable = new DurableStatus(
-                        null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), List.of(), 0, null);
+                        null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

@@ -256,7 +256,7 @@ final class DurableRuntime {
                 failures,
                 halted,
                 batches.stuck(),
-                backlog.withoutKey(),
+                backlog.withoutKey(), backlog.quarantined(),
                 storeMonitor.cleanupBlocker());
     }
 

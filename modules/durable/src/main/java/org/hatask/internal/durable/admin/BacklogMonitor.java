@@ -33,6 +33,7 @@ public final class BacklogMonitor {
     private volatile Map<String, Long> waitingCountsByPausedName = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
     private volatile long tasksWithoutEncryptionKey;
+    private volatile long quarantined;
 
     /** A task name with one method signature. Versions of the application may have different signatures for one name. */
     private record TaskVariant(String task, String signature) {
@@ -69,8 +70,14 @@ public final class BacklogMonitor {
         return tasksWithoutEncryptionKey;
     }
 
+    /** See {@link TaskStore#countQuarantined}. */
+    public long quarantined() {
+        return quarantined;
+    }
+
     public synchronized void refresh() {
         tasksWithoutEncryptionKey = store.withoutKey();
+        quarantined = store.countQuarantined();
         Set<String> pausedInStore = store.paused();
         pausedNames = pausedInStore;
         List<WaitingTasks> waiting = store.waiting();

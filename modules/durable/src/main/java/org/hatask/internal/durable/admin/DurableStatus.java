@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param halted the halted keys of ordered tasks, by task name
  * @param stuckBatches some of the batches that have a {@linkplain BatchStatus#problem problem}
  * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
+ * @param quarantined a lower bound of the number of corrupt tasks and schedules
  * @param cleanupBlocker the old snapshot that slows down the task store; null if there is none
  */
 public record DurableStatus(
@@ -29,5 +30,5 @@ public record DurableStatus(
         List<TaskFailures> failures,
         List<HaltedKeys> halted,
         List<BatchStatus> stuckBatches,
-        long withoutKey,
+        long withoutKey, long quarantined,
         @Nullable CleanupBlocker cleanupBlocker) {}

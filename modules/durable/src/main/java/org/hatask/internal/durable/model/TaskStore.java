@@ -285,6 +285,9 @@ public interface TaskStore extends AutoCloseable {
      */
     long withoutKey();
 
+    /** Returns a lower bound of the number of quarantined tasks and schedules. */
+    long countQuarantined();
+
     // Activity
 
     /**

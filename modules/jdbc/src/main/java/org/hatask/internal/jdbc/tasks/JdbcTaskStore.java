@@ -490,6 +490,11 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
+    public long countQuarantined() {
+        return queries.countQuarantined() + schedules.countQuarantined();
+    }
+
+    @Override
     public long withoutKey() {
         return keyScan.withoutKey();
     }

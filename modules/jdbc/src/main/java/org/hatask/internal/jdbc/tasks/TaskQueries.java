@@ -163,10 +163,13 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 }
             }
         }
-        long quarantined = connections
+        return new TaskCounts(byTask, oldestDue(names), otherUnreadable + countQuarantined());
+    }
+
+    long countQuarantined() {
+        return connections
                 .query(COUNT_QUARANTINED, Map.of("atMost", TaskCounts.CAP), row -> row.getLong(1))
                 .get(0);
-        return new TaskCounts(byTask, oldestDue(names), otherUnreadable + quarantined);
     }
 
     private Map<String, Duration> oldestDue(List<String> names) {
