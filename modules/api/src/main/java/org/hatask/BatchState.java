@@ -12,13 +12,15 @@ public enum BatchState {
     COMPLETING,
     /** An operator has cancelled the batch, and some of its tasks have not stopped yet. */
     CANCELLING,
+    /** The parent has not succeeded, and some of its committed children have not finished. {@link #ABANDONED} follows. */
+    ABANDONING,
     /** The {@code then} task has succeeded. Children may have failed. */
     SUCCEEDED,
     /** The {@code then} task has failed or was parked. */
     FAILED,
     /** The batch or its {@code then} task was cancelled. */
     CANCELLED,
-    /** The parent has failed or was cancelled, or its transaction was rolled back. Only committed children start. */
+    /** The parent has failed or was cancelled, or its transaction was rolled back. Only committed children have run. */
     ABANDONED;
 
     /** Returns whether only a retry can change this state. */

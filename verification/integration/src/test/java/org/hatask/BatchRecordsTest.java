@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.batch.Batch;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -137,6 +139,29 @@ class BatchRecordsTest {
         });
 
         eventually(() -> CLOSED.size() == 1);
+    }
+
+    @Test
+    void aScheduledParentWhoseFirstAttemptWasLostStillWaitsForThePreviousBatch(HaTestCluster cluster) {
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        String previous = tasks.batch("close", () -> BatchJobs.submitDelayedPart(tasks, 1));
+        eventually(() -> tasks.findBatch(previous).orElseThrow().state() == BatchState.RUNNING);
+        StoreInternals.changeBatch(
+                store, previous, batch -> batch.parent = new Batch.Parent("parent", 1, null, null, "s", null));
+        String id =
+                tasks.prepare("parent").startAfter(Duration.ofDays(1)).submit().id();
+        TaskRecord claimed =
+                store.find(List.of(id)).get(0).claimedBy(new Lease("w.1", "n1"), store.now(), 1, NodeLoss.RERUN);
+        store.submit(List.of(Transitions.markLost(claimed, store.now(), "The node died.", 3)
+                .edit(draft -> draft.id = "run")
+                .withSchedule(new ScheduledRun("s", store.now()))));
+
+        eventually(() -> store.find(List.of("run")).stream()
+                .anyMatch(run -> run.claimNo() > claimed.claimNo() && run.state() != TaskState.RUNNING));
+        assertThat(tasks.findBatch("run")).isEmpty();
+
+        cluster.node("n1").bean(TaskManager.class).batches().cancel(previous);
+        eventually(() -> tasks.findBatch("run").isPresent());
     }
 
     private static JdbcTemplate jdbc(HaTestCluster cluster) {

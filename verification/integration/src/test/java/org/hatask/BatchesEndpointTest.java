@@ -12,7 +12,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
-import org.springframework.jdbc.core.JdbcTemplate;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -26,6 +25,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
 /** Tests how the endpoint and the metrics show batches, and the commands for batches. */
@@ -92,10 +92,12 @@ class BatchesEndpointTest {
 
         jdbc.update("UPDATE ha_task_history SET attempts = 'x' WHERE id = ?", child);
         assertThat(tasks.find(child)).isEmpty();
-        await().atMost(Duration.ofSeconds(30)).until(() -> endpoint.get("").toString().contains("rows-quarantined"));
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> endpoint.get("").toString().contains("rows-quarantined"));
 
         jdbc.update("DELETE FROM ha_task_history WHERE id = ?", child);
-        await().atMost(Duration.ofSeconds(30)).until(() -> !endpoint.get("").toString().contains("rows-quarantined"));
+        await().atMost(Duration.ofSeconds(30))
+                .until(() -> !endpoint.get("").toString().contains("rows-quarantined"));
     }
 
     @Test

@@ -307,7 +307,8 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                0, 0,
+                0,
+                0,
                 null);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -343,7 +344,8 @@ class StatusEvaluatorTest {
                 List.of(),
                 List.of(),
                 List.of(),
-                0, 0,
+                0,
+                0,
                 null);
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -418,7 +420,16 @@ class StatusEvaluatorTest {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
                 durable = new DurableStatus(
-                        null, Map.of("mail", waiting), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
+                        null,
+                        Map.of("mail", waiting),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        0,
+                        0,
+                        null);
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

@@ -256,7 +256,8 @@ final class DurableRuntime {
                 failures,
                 halted,
                 batches.stuck(),
-                backlog.withoutKey(), backlog.quarantined(),
+                backlog.withoutKey(),
+                backlog.quarantined(),
                 storeMonitor.cleanupBlocker());
     }
 

@@ -10,7 +10,7 @@ import { duration, isoMillis, moment, number, since } from './console.text.js';
 
 const PAGE = 20;
 const FAILURES_SHOWN = 100;
-const FILTERS = [['All', undefined], ['Unfinished', 'STAGING,RELEASING,RUNNING,COMPLETING,CANCELLING'], ['Failed', 'FAILED']];
+const FILTERS = [['All', undefined], ['Unfinished', 'STAGING,RELEASING,RUNNING,COMPLETING,CANCELLING,ABANDONING'], ['Failed', 'FAILED']];
 
 export const batchesView = {
   title: () => 'Batches',
@@ -98,7 +98,7 @@ function batchCommands({ id, parent, then, state, failed }) {
   const common = { subject: `the batch of ${parent ?? then}`, path: '/batches', body: () => ({ id }) };
   const isRunning = ['RELEASING', 'RUNNING', 'COMPLETING'].includes(state);
   return [
-    isRunning && command({
+    (isRunning || state === 'ABANDONING') && command({
       ...common, verb: 'Cancel',
       effect: `Waiting parts never start, and running parts are asked to stop. ${then} does not run, or is stopped. This cannot be undone.`,
     }),

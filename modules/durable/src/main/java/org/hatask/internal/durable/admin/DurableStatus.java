@@ -30,5 +30,6 @@ public record DurableStatus(
         List<TaskFailures> failures,
         List<HaltedKeys> halted,
         List<BatchStatus> stuckBatches,
-        long withoutKey, long quarantined,
+        long withoutKey,
+        long quarantined,
         @Nullable CleanupBlocker cleanupBlocker) {}

@@ -107,7 +107,11 @@ public final class Batch {
 
     /** Returns whether an attempt of the parent may still add children. */
     boolean isUnreleased() {
-        return state == BatchState.STAGING || state == BatchState.ABANDONED;
+        return state == BatchState.STAGING || isAbandoned();
+    }
+
+    boolean isAbandoned() {
+        return state == BatchState.ABANDONING || state == BatchState.ABANDONED;
     }
 
     boolean allowsRetry() {
@@ -118,7 +122,7 @@ public final class Batch {
         if (next == state) {
             return;
         }
-        if (state == BatchState.ABANDONED) {
+        if (isAbandoned() && next != BatchState.ABANDONED) {
             startSweep(null);
             countAgain();
         } else if (state.isFinished() && parent.outer() != null) {
@@ -148,7 +152,9 @@ public final class Batch {
     void reopen(String memberId, boolean isChild, Instant now) {
         boolean hasCompleted =
                 state == BatchState.COMPLETING || state == BatchState.SUCCEEDED || state == BatchState.FAILED;
-        if (isChild && state != BatchState.CANCELLED) {
+        if (isChild && state == BatchState.ABANDONED) {
+            moveTo(BatchState.ABANDONING, now);
+        } else if (isChild && state != BatchState.CANCELLED) {
             countAgain();
             moveTo(hasCompleted ? BatchState.RUNNING : state, now);
         } else if (hasCompleted && memberId.equals(thenId)) {

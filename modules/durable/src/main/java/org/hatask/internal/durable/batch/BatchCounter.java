@@ -1,7 +1,6 @@
 package org.hatask.internal.durable.batch;
 
 import java.util.List;
-import org.hatask.BatchState;
 import org.hatask.TaskState;
 
 /** Counts the finished children of a batch, a bounded number at a time. Stateless. */
@@ -18,7 +17,7 @@ record BatchCounter(BatchStore store) {
     }
 
     Result count(Batch batch) {
-        boolean isAbandoned = batch.state == BatchState.ABANDONED;
+        boolean isAbandoned = batch.isAbandoned();
         List<Member> page = store.children(batch.id, batch.settled.end(), SETTLED_PAGE);
         List<Member> finished = page.stream()
                 .takeWhile(child -> child.outcome().isFinal() || isAbandoned && child.provisional())

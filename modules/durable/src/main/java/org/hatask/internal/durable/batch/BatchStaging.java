@@ -310,7 +310,7 @@ public final class BatchStaging implements Children {
         if (!batch.isUnreleased() || batch.parent.attempt() > parent.attempt()) {
             throw new TaskStoreException(
                     "The children of batch " + id
-                            + " are not stored, because this attempt was superseded. Stop the attempt.",
+                            + " are not stored, because this attempt was superseded or the batch was cancelled. Stop the attempt.",
                     null);
         }
         batch.moveTo(BatchState.STAGING, now);

@@ -135,9 +135,8 @@ record BatchSteps(
         boolean hasMore = false;
         switch (batch.state) {
             case RELEASING -> batch.startSweep(Batch.Sweep.RELEASE);
-            case RUNNING, CANCELLING -> hasMore = awaitChildren(batch, now);
+            case RUNNING, CANCELLING, ABANDONING -> hasMore = awaitChildren(batch, now);
             case COMPLETING -> batch.moveTo(stateOfThen(batch), now);
-            case ABANDONED -> hasMore = count(batch) == BatchCounter.Result.MORE_TO_COUNT;
             default -> {}
         }
         if (batch.state.isFinished() && !hasMore) {
@@ -156,7 +155,7 @@ record BatchSteps(
         if (!tasks.summaries(List.of(batch.thenId)).isEmpty()) {
             return BatchState.RELEASING;
         }
-        return mayBeRunning ? batch.state : BatchState.ABANDONED;
+        return mayBeRunning ? batch.state : stateWithoutParent(batch);
     }
 
     private BatchState stateOfStoredParent(Batch batch) {
@@ -164,9 +163,10 @@ record BatchSteps(
         if (state == TaskState.SUCCEEDED) {
             TaskRecord parent = BatchSweeps.load(tasks, List.of(batch.id)).get(0);
             boolean hasStaged = parent.state() == state && parent.attempt() == batch.parent.attempt();
-            return hasStaged ? BatchState.RELEASING : BatchState.ABANDONED;
+            return hasStaged ? BatchState.RELEASING : stateWithoutParent(batch);
         }
         if (state == TaskState.CANCELLED
+                && batch.state == BatchState.STAGING
                 && store.hasCommittedChildren(batch.id)
                 && BatchSweeps.load(tasks, List.of(batch.id)).get(0).cancelRequested()) {
             log.warn(
@@ -174,7 +174,16 @@ record BatchSteps(
                     batch);
             return BatchState.CANCELLING;
         }
-        return state.isOpen() ? batch.state : BatchState.ABANDONED;
+        // A run that was retried just after its failure waits for the next run, which must not wait for this batch.
+        boolean wasRetried = state == TaskState.PENDING
+                && batch.parent.scheduleId() != null
+                && tasks.summaries(List.of(batch.id)).stream()
+                        .anyMatch(run -> run.attemptsBefore() >= batch.parent.attempt());
+        return state.isOpen() && !wasRetried ? batch.state : stateWithoutParent(batch);
+    }
+
+    private static BatchState stateWithoutParent(Batch batch) {
+        return batch.isAbandoned() ? batch.state : BatchState.ABANDONING;
     }
 
     private boolean awaitChildren(Batch batch, Instant now) {
@@ -183,7 +192,9 @@ record BatchSteps(
         if (result == BatchCounter.Result.MORE_TO_COUNT) {
             return true;
         }
-        if (result == BatchCounter.Result.ALL_FINISHED
+        if (result == BatchCounter.Result.ALL_FINISHED && batch.isAbandoned()) {
+            batch.moveTo(BatchState.ABANDONED, now);
+        } else if (result == BatchCounter.Result.ALL_FINISHED
                 && (batch.round == 0 || stateOfThen(batch).isFinished())) {
             if (!isCancelling) {
                 submitThen(batch, now);
@@ -193,7 +204,7 @@ record BatchSteps(
             // A task may have been retried during the sweep, or an inner batch may have started.
             batch.startSweep(Batch.Sweep.CANCEL);
         } else if (!isCancelling && result == BatchCounter.Result.WAITS_FOR_RELEASE) {
-            // A direct call has no claim, so an attempt that has timed out can still commit children.
+            // The parent has failed, or an attempt of a direct call has committed children after its timeout.
             batch.startSweep(Batch.Sweep.RELEASE);
         }
         return false;
@@ -233,6 +244,7 @@ record BatchSteps(
                     "Batch {} is {}, but a transaction has committed children. These children start now",
                     batch,
                     batch.state);
+            batch.moveTo(batch.isAbandoned() ? BatchState.ABANDONING : batch.state, now);
             batch.startSweep(Batch.Sweep.RELEASE);
         } else if (batch.resolved && !expiry(batch).isAfter(now) && !isNeeded(batch)) {
             batch.startSweep(Batch.Sweep.DELETE);

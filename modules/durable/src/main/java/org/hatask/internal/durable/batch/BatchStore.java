@@ -59,6 +59,6 @@ public interface BatchStore {
 
     boolean hasUnresolvedInnerBatches(String batchId);
 
-    /** Returns whether a run of this schedule has an unfinished batch. */
-    boolean hasUnfinished(String task, String scheduleId);
+    /** Returns whether another run of this schedule has an unfinished batch. */
+    boolean hasUnfinished(String task, String scheduleId, String ownRunId);
 }

@@ -117,7 +117,7 @@ record BatchSweeps(TaskStore tasks, BatchStore store, Consumer<String> wake) {
         for (String id : Member.ids(
                 page, member -> member.inner() != null && !member.inner().isFinished())) {
             change(id, inner -> {
-                if (!inner.isUnreleased() && !inner.state.isFinished()) {
+                if (inner.state != BatchState.STAGING && !inner.state.isFinished()) {
                     inner.moveTo(BatchState.CANCELLING, now);
                 }
             });

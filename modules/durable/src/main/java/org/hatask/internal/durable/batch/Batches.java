@@ -105,8 +105,8 @@ public final class Batches {
         }
         ScheduledRun run = task.schedule();
         boolean waits = run != null
-                && task.attempt() == 1
-                && registry.names(task.task()).stream().anyMatch(name -> store.hasUnfinished(name, run.scheduleId()));
+                && registry.names(task.task()).stream()
+                        .anyMatch(name -> store.hasUnfinished(name, run.scheduleId(), task.id()));
         return waits ? record -> Transitions.release(record, tasks.now().plus(Batch.MIN_CHECK_INTERVAL)) : null;
     }
 
@@ -198,7 +198,7 @@ public final class Batches {
         return command(id, batch -> {
             if (!batch.allowsRetry()) {
                 throw new IllegalStateException("Batch " + id + " is not retried, because it is " + batch.state + "."
-                        + (batch.state == BatchState.ABANDONED ? " Retry its parent." : ""));
+                        + (batch.isAbandoned() ? " Retry its parent." : ""));
             }
             if (batch.state != BatchState.FAILED
                     && batch.counts.failed() == 0

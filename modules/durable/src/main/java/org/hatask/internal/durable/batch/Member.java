@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param index the index of a child; 0 for any other task
  * @param state FAILED also for a parked or quarantined task
- * @param inner the state of the task's own batch, which is FAILED if that batch is quarantined; null if there is none
+ * @param inner the state of the task's own batch, which is FAILED if that batch is quarantined; null if there is none or the task is open
  */
 public record Member(
         String id,
@@ -20,16 +20,18 @@ public record Member(
         boolean provisional,
         @Nullable BatchState inner) {
 
-    /** Returns the state of the task, or that of its own batch after the task has succeeded. */
+    /** Returns the state of the task, or that of its own batch after the task has succeeded. Any task runs until that batch has finished. */
     TaskState outcome() {
+        if (inner != null && !inner.isFinished()) {
+            return TaskState.RUNNING;
+        }
         if (state != TaskState.SUCCEEDED || inner == null) {
             return state;
         }
         return switch (inner) {
-            case SUCCEEDED, ABANDONED -> TaskState.SUCCEEDED;
             case FAILED -> TaskState.FAILED;
             case CANCELLED -> TaskState.CANCELLED;
-            default -> TaskState.RUNNING;
+            default -> TaskState.SUCCEEDED;
         };
     }
 

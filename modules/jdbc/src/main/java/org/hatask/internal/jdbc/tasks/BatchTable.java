@@ -39,6 +39,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
 
     private static final Logger log = LoggerFactory.getLogger(BatchTable.class);
 
+    private static final int SEARCHED_PAGE = 1000;
     private static final long LOADED_BYTES = 4 << 20;
     private static final String CORRUPT = "Its row is corrupt. Repair the row, or delete it and submit the work again.";
 
@@ -71,7 +72,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
 
     private static final String MEMBER = """
             SELECT id, batch_index, state, provisional,
-                CASE WHEN state = 'SUCCEEDED' THEN
+                CASE WHEN state NOT IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING') THEN
                     (SELECT CASE WHEN b.quarantined THEN 'FAILED' ELSE b.state END FROM {batches} b WHERE b.id = m.id) END AS inner_state
             FROM (%s) m ORDER BY batch_index
             """;
@@ -82,6 +83,14 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
             """.formatted(OWN)) + " ORDER BY batch_index LIMIT :atMost");
     private static final String MEMBER_BY_ID = MEMBER.formatted(
             inBothTables("SELECT id, batch_index, state, provisional FROM {table} WHERE id = :id AND " + OWN));
+    private static final String SEARCH_CHILDREN = """
+            SELECT COUNT(*), MAX(batch_index), COUNT(CASE WHEN %%s THEN 1 END) FROM (
+                {first :atMost SELECT batch_index, state, provisional, failed_at FROM {tasks} {index in_batch}
+                 WHERE batch_id = :id AND batch_index >= :first AND %s ORDER BY {h2 batch_id,} batch_index}) c
+            """.formatted(OWN);
+    private static final String ANY_THEN_TASK =
+            "{first 1 SELECT id FROM {tasks} {index in_batch} WHERE batch_id = :id AND batch_index IS NULL AND {filter %s} AND "
+                    + OWN + " ORDER BY {h2 batch_id,} batch_index}";
     private static final String SIZES = inBothTables(
             "SELECT id, OCTET_LENGTH(arguments) + COALESCE(OCTET_LENGTH(result), 0) FROM {table} {primaryKey} WHERE id IN (:ids)");
 
@@ -319,18 +328,33 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
 
     @Override
     public boolean hasCommittedChildren(String batchId) {
-        return !memberIds(
-                        "{tasks} {index in_batch}",
-                        batchId,
-                        "state = 'STAGED' AND provisional IS NOT TRUE AND batch_index >= 0",
-                        1)
-                .isEmpty();
+        return hasChild(batchId, "state = 'STAGED' AND provisional IS NOT TRUE");
     }
 
     @Override
     public boolean hasUnresolvedMembers(String batchId) {
         String unresolved = "provisional IS NOT TRUE AND (failed_at IS NOT NULL OR state NOT IN ('FAILED', 'PARKED'))";
-        return !memberIds("{tasks} {index in_batch}", batchId, unresolved, 1).isEmpty();
+        return connections
+                        .queryOne(ANY_THEN_TASK.formatted(unresolved), Map.of("id", batchId), row -> true)
+                        .isPresent()
+                || hasChild(batchId, unresolved);
+    }
+
+    /** Searches page by page, because one statement could time out on the provisional or failed children of a large batch. */
+    private boolean hasChild(String batchId, String condition) {
+        record Page(int size, int lastIndex, int matches) {}
+        for (long first = 0; ; ) {
+            Page page = connections
+                    .query(
+                            SEARCH_CHILDREN.formatted(condition),
+                            Map.of("id", batchId, "first", first, "atMost", SEARCHED_PAGE),
+                            row -> new Page(row.getInt(1), row.getInt(2), row.getInt(3)))
+                    .get(0);
+            if (page.matches() > 0 || page.size() < SEARCHED_PAGE) {
+                return page.matches() > 0;
+            }
+            first = page.lastIndex() + 1L;
+        }
     }
 
     @Override
@@ -339,11 +363,11 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
     }
 
     @Override
-    public boolean hasUnfinished(String task, String scheduleId) {
+    public boolean hasUnfinished(String task, String scheduleId, String ownRunId) {
         return exists(
                 "schedule",
-                "parent_task = :task AND schedule_id = :id AND ended_at IS NULL",
-                Map.of("task", task, "id", scheduleId));
+                "parent_task = :task AND schedule_id = :id AND ended_at IS NULL AND id <> :own",
+                Map.of("task", task, "id", scheduleId, "own", ownRunId));
     }
 
     private boolean exists(String index, String condition, Map<String, ?> parameters) {

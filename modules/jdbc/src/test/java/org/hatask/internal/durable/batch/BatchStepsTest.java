@@ -10,9 +10,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.hatask.BatchState;
+import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -71,7 +74,11 @@ class BatchStepsTest {
     }
 
     private void advance() {
-        for (int i = 0; steps.advance(batch()); i++) {
+        advance("b");
+    }
+
+    private void advance(String id) {
+        for (int i = 0; steps.advance(store.find(id).orElseThrow()); i++) {
             assertThat(i).isLessThan(100);
         }
     }
@@ -85,6 +92,78 @@ class BatchStepsTest {
                                 .toList())
                 .seal();
         advance();
+    }
+
+    private void fail(String id) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.EXPIRED, "failed", null);
+        tasks.change(id, task -> Transitions.failWithoutAttempt(task, tasks.now(), failure));
+    }
+
+    /** Lets "c0", the only child of "b", stage a provisional and a committed child, and then fail. */
+    private void failInnerParent() {
+        release(1);
+        BatchStaging inner = open("c0", new Batch.Parent("inner", 1, null, new BatchMember("b", 0, false), "s", null));
+        inner.add(List.of(task("provisional")));
+        inner.flush();
+        tasks.submit(List.of(task("committed").edit(draft -> {
+            draft.state = TaskState.STAGED;
+            draft.batch = new BatchMember("c0", 1, false);
+        })));
+        fail("c0");
+    }
+
+    @Test
+    void aScheduleWaitsForTheCommittedChildrenOfAFailedParent() {
+        failInnerParent();
+        advance("c0");
+        assertThat(store.children("c0", 0, 9)).map(Member::state).containsExactly(TaskState.STAGED, TaskState.PENDING);
+        assertThat(store.hasUnfinished("inner", "s", "next")).isTrue();
+
+        fail("committed");
+        advance("c0");
+        assertThat(store.hasUnfinished("inner", "s", "next")).isFalse();
+        assertThat(store.find("c0").orElseThrow().counts.failed()).isOne();
+    }
+
+    @Test
+    void aRunThatIsRetriedBeforeItsBatchSawTheFailureDoesNotBlockTheNextRun() {
+        tasks.submit(List.of(task("b")));
+        open("b", new Batch.Parent("parent", 1, null, null, "s", null));
+        advance();
+        assertThat(store.hasUnfinished("parent", "s", "next")).isTrue();
+
+        tasks.change("b", task -> {
+            TaskRecord claimed = task.claimedBy(new Lease("w.1", "n1"), tasks.now(), 1, NodeLoss.FAIL);
+            return Transitions.retry(Transitions.markOutcomeUnknown(claimed, tasks.now(), "failed"), tasks.now());
+        });
+        advance();
+
+        assertThat(store.hasUnfinished("parent", "s", "next")).isFalse();
+    }
+
+    @Test
+    void anOuterBatchWaitsForTheCommittedChildrenOfAFailedParent() {
+        BatchCounter counter = new BatchCounter(store);
+        failInnerParent();
+        assertThat(counter.count(batch())).isEqualTo(BatchCounter.Result.WAITS_FOR_CHILD);
+        advance("c0");
+        assertThat(counter.count(batch())).isEqualTo(BatchCounter.Result.WAITS_FOR_CHILD);
+
+        fail("committed");
+        advance("c0");
+        assertThat(store.member("c0").orElseThrow().outcome()).isEqualTo(TaskState.FAILED);
+    }
+
+    @Test
+    void aCancellationReachesTheCommittedChildrenOfAFailedParent() {
+        failInnerParent();
+        advance("c0");
+
+        sweeps.change("b", batch -> batch.moveTo(BatchState.CANCELLING, tasks.now()));
+        List.of("b", "c0", "b").forEach(this::advance);
+
+        assertThat(store.member("committed").orElseThrow().state()).isEqualTo(TaskState.CANCELLED);
+        assertThat(batch().state).isEqualTo(BatchState.CANCELLED);
     }
 
     @Test

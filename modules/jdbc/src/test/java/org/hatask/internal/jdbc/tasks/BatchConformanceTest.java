@@ -164,6 +164,21 @@ abstract class BatchConformanceTest {
     }
 
     @Test
+    void aCommittedChildIsFoundBehindAPageOfProvisionalChildren() {
+        withChildren(
+                "b", IntStream.range(0, 1001).mapToObj(i -> TaskState.STAGED).toArray(TaskState[]::new));
+        jdbc.update("UPDATE ha_task SET provisional = TRUE");
+        assertThat(store.hasUnresolvedMembers("b")).isFalse();
+
+        jdbc.update("UPDATE ha_task SET provisional = FALSE WHERE id = 'b1000'");
+        assertThat(store.hasCommittedChildren("b")).isTrue();
+
+        jdbc.update("UPDATE ha_task SET batch_index = NULL WHERE id = 'b1000'");
+        assertThat(store.hasCommittedChildren("b")).as("a then task").isFalse();
+        assertThat(store.hasUnresolvedMembers("b")).isTrue();
+    }
+
+    @Test
     void childrenAreReadInOrderFromBothTablesAndACorruptChildHasFailed() {
         withChildren("b", TaskState.PENDING, TaskState.PENDING, TaskState.PENDING, TaskState.STAGED, TaskState.STAGED);
         cancel("b", "b2");
@@ -228,11 +243,11 @@ abstract class BatchConformanceTest {
     @Test
     void aBatchIsFoundByItsScheduleAndItsOuterBatchUntilItEnds() {
         write("b", batch -> batch.parent = new Batch.Parent("p", 1, null, new BatchMember("outer", 0, false), "", now));
-        assertThat(store.hasUnfinished("p", "")).isTrue();
-        assertThat(store.hasUnfinished("p", "other")).isFalse();
+        assertThat(store.hasUnfinished("p", "", "next")).isTrue();
+        assertThat(store.hasUnfinished("p", "other", "next")).isFalse();
 
         write("b", batch -> batch.endedAt = now);
-        assertThat(store.hasUnfinished("p", "")).isFalse();
+        assertThat(store.hasUnfinished("p", "", "next")).isFalse();
         assertThat(store.hasUnresolvedInnerBatches("outer")).isTrue();
 
         write("b", batch -> batch.resolved = true);

@@ -279,7 +279,7 @@ abstract class BoundedWorkConformanceTest {
         measure("inner batches", 100, store -> assertThat(store.batches().hasUnresolvedInnerBatches("many"))
                 .isFalse());
         measure("batches of a schedule", 100, store -> assertThat(
-                        store.batches().hasUnfinished("mail", ""))
+                        store.batches().hasUnfinished("mail", "", "next"))
                 .isFalse());
         measure("stuck batches", 50, store -> assertThat(store.batches().withProblem(3))
                 .isEmpty());
