@@ -27,8 +27,14 @@ public interface JournalStore {
     /** Returns whether the store accepts a checkpoint of this size. */
     boolean fits(String checkpoint);
 
-    /** Writes the entries whose claim still exists, and returns them. Never joins a transaction of the application. */
+    /**
+     * Writes the entries whose claim still exists, and returns them. Skips the checkpoint of a task whose row is locked. Never joins a
+     * transaction of the application.
+     */
     List<Entry> write(List<Entry> entries);
+
+    /** Returns whether the claim still exists, without waiting for a lock. */
+    boolean isClaimed(TaskRecord task);
 
     /**
      * Returns the committed checkpoint of a task.

@@ -8,14 +8,17 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.execute.DaemonThreads;
 
 /**
  * Writes progress, and checkpoints outside a transaction, on its own thread. The entries that arrive during a write form the next batch.
- * A write is repeated until a store outage ends. Thread-safe.
+ * A write is repeated until a store outage ends, or the row of its task is unlocked. Thread-safe.
  */
 final class JournalWriter implements AutoCloseable {
+
+    private static final long LOCKED_RETRY_MILLIS = 100;
 
     private record Pending(JournalStore.Entry entry, CompletableFuture<Boolean> written) {}
 
@@ -32,24 +35,52 @@ final class JournalWriter implements AutoCloseable {
         Pending pending = new Pending(entry, new CompletableFuture<>());
         queue.add(pending);
         try {
-            thread.execute(this::writeBatch);
+            thread.execute(this::writeQueued);
         } catch (RejectedExecutionException e) {
             pending.written().complete(false);
         }
         return pending.written();
     }
 
-    private void writeBatch() {
+    private void writeQueued() {
         List<Pending> batch = new ArrayList<>();
-        if (queue.drainTo(batch) == 0) {
-            return;
+        queue.drainTo(batch);
+        try {
+            while (!batch.isEmpty()) {
+                writeBatch(batch);
+                batch.removeIf(each -> each.written().isDone());
+                Pending next = batch.isEmpty() ? null : queue.poll(LOCKED_RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                if (next != null) {
+                    batch.add(next);
+                    queue.drainTo(batch);
+                }
+            }
+        } catch (InterruptedException closed) {
+            Thread.currentThread().interrupt();
+            batch.forEach(each -> each.written().complete(false));
         }
+    }
+
+    /** Completes all entries except those whose task is locked. */
+    private void writeBatch(List<Pending> batch) {
         try {
             List<JournalStore.Entry> written = TaskStoreOutage.outlast(
                     () -> store.write(batch.stream().map(Pending::entry).toList()), () -> false);
-            batch.forEach(each -> each.written().complete(written.contains(each.entry())));
+            for (Pending each : batch) {
+                if (written.contains(each.entry())) {
+                    each.written().complete(true);
+                } else if (!TaskStoreOutage.outlast(() -> store.isClaimed(each.entry().task()), () -> false)) {
+                    each.written().complete(false);
+                }
+            }
         } catch (RuntimeException | Error e) {
-            batch.forEach(each -> each.written().completeExceptionally(e));
+            List<Pending> open = batch.stream().filter(each -> !each.written().isDone()).toList();
+            if (batch.size() > 1 && !thread.isShutdown()) {
+                // The store may have rejected only one of the entries.
+                open.forEach(each -> writeBatch(List.of(each)));
+            } else {
+                open.forEach(each -> each.written().completeExceptionally(e));
+            }
         }
     }
 

@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc.tasks;
 
-import io.micrometer.observation.transport.Kind;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
@@ -76,7 +75,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                 for (List<Entry> part : SqlSession.partition(
                         entries.stream().filter(entry -> entry.kind() == kind).toList())) {
                     // Progress takes no lock, so that it never waits for the commit of its task.
-                    String query = kind == Kind.CHECKPOINT ? LOCK_CLAIMS : CLAIMS;
+                    String query = kind == Kind.CHECKPOINT ? LOCK_CLAIMS + " SKIP LOCKED" : CLAIMS;
                     List<TaskRecord> tasks = part.stream().map(Entry::task).toList();
                     Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
                     part.stream().filter(entry -> isHeld.test(entry.task())).forEach(held::add);
@@ -85,6 +84,11 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
             }
             return held;
         });
+    }
+
+    @Override
+    public boolean isClaimed(TaskRecord task) {
+        return connections.runReadCommitted(session -> TaskUpdates.readClaims(session, CLAIMS, List.of(task)).test(task));
     }
 
     /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
