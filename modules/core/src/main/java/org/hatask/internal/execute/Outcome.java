@@ -115,7 +115,7 @@ public sealed interface Outcome {
         }
 
         /** Returns the exception and its causes. The number is limited, because causes may form a cycle. */
-        private Stream<Throwable> causes() {
+        public Stream<Throwable> causes() {
             return Stream.iterate(error, Objects::nonNull, Throwable::getCause).limit(20);
         }
 

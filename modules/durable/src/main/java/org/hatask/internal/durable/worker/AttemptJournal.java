@@ -29,6 +29,7 @@ import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
+import org.springframework.core.NestedRuntimeException;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -66,6 +67,7 @@ public final class AttemptJournal implements Journal {
 
     private volatile AttemptCommit.@Nullable Success success;
     private volatile boolean lostLastCommit;
+    private volatile @Nullable RuntimeException writeFailure;
 
     AttemptJournal(
             ClaimedTask claimed, JournalWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
@@ -125,7 +127,7 @@ public final class AttemptJournal implements Journal {
         }
         return commits.computeIfAbsent(transaction.identity(), identity -> {
             AttemptCommit commit = new AttemptCommit(claimed, transaction);
-            transaction.beforeCommit(commit::write);
+            transaction.beforeCommit(() -> write(commit));
             transaction.onCompletion(committed -> {
                 commits.remove(identity);
                 lostLastCommit = !committed && transaction.hasLostConnection();
@@ -133,6 +135,27 @@ public final class AttemptJournal implements Journal {
             });
             return commit;
         });
+    }
+
+    private void write(AttemptCommit commit) {
+        try {
+            commit.write();
+        } catch (RuntimeException e) {
+            writeFailure = e;
+            throw e;
+        }
+    }
+
+    /** Removes the exceptions that Hibernate and Spring put around a failed write, because their messages and types hide the cause. */
+    @Nullable
+    Outcome unwrapWriteFailure(@Nullable Outcome outcome) {
+        RuntimeException cause = writeFailure;
+        return cause != null
+                        && outcome instanceof Outcome.Failed failed
+                        && failed.error() instanceof NestedRuntimeException
+                        && failed.causes().anyMatch(cause::equals)
+                ? Outcome.Failed.of(cause)
+                : outcome;
     }
 
     private void onCompletion(AttemptCommit commit, boolean committed) {
