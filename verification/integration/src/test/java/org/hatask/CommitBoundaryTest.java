@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -391,6 +392,39 @@ abstract class CommitBoundaryTest {
         assertEnds(id, SUCCEEDED, "frozen other");
     }
 
+    @Test
+    void aLockedRowDelaysOnlyTheCheckpointOfItsTask() {
+        String id = submit("atMostOnce", () -> {
+            TaskContext context = TaskContext.current();
+            FutureTask<Boolean> saved = new FutureTask<>(() -> context.saveCheckpoint(1), true);
+            try (Connection frozen = outside.getDataSource().getConnection()) {
+                frozen.setAutoCommit(false);
+                frozen.createStatement()
+                        .execute("SELECT 1 FROM ha_task WHERE id = '%s' FOR UPDATE".formatted(context.taskId()));
+                Thread saver = new Thread(saved);
+                saver.start();
+                await().atMost(LONG).until(() -> saver.getState() == Thread.State.WAITING);
+
+                assertEnds(submit("none", () -> page(0)), SUCCEEDED, "0");
+                assertThat(saved).isNotDone();
+            }
+            saved.get();
+        });
+
+        assertEnds(id, SUCCEEDED, "0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "jpa"})
+    void theErrorSaysWhyTheSuccessWasNotStored(String task) {
+        assumeTrue(url.contains("postgresql"), "Only PostgreSQL aborts a transaction after an error");
+
+        String id = submit(task, () -> catchThrowable(() -> write(null)));
+
+        assertEnds(id, FAILED, "");
+        assertThat(tasks.find(id).orElseThrow().error()).contains("current transaction is aborted");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"plain", "jpa"})
     void theSettingsOfTheConnectionAreRestored(String task) {
@@ -428,13 +462,13 @@ abstract class CommitBoundaryTest {
         });
     }
 
-    private String submit(String task, Body body) {
+    String submit(String task, Body body) {
         String id = UUID.randomUUID().toString();
         register(id, body);
         return tasks.submit(task, id).id();
     }
 
-    private void assertEnds(String id, TaskState state, String effects) {
+    void assertEnds(String id, TaskState state, String effects) {
         DurableTask task = await().atMost(LONG).until(() -> tasks.find(id).orElseThrow(), found -> found.state()
                 .isFinal());
         assertThat(task.state()).as("%s", task).isEqualTo(state);
@@ -468,7 +502,7 @@ abstract class CommitBoundaryTest {
     }
 
     /** Records the state that the task would keep if its node died right after the commit. */
-    private void writeStateAtCommit() {
+    void writeStateAtCommit() {
         afterCommit(() -> write(
                 outside,
                 tasks.find(TaskContext.current().taskId()).orElseThrow().state().name()));

@@ -250,7 +250,8 @@ public final class AttemptRunner {
                 return;
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.excuseLostCommit(journal.unwrapWriteFailure(result)), error);
+            UnaryOperator<TaskRecord> step =
+                    finalStep(claimed, journal.excuseLostCommit(journal.unwrapWriteFailure(result)), error);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,

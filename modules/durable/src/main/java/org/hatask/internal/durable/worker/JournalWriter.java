@@ -69,12 +69,14 @@ final class JournalWriter implements AutoCloseable {
             for (Pending each : batch) {
                 if (written.contains(each.entry())) {
                     each.written().complete(true);
-                } else if (!TaskStoreOutage.outlast(() -> store.isClaimed(each.entry().task()), () -> false)) {
+                } else if (!TaskStoreOutage.outlast(
+                        () -> store.isClaimed(each.entry().task()), () -> false)) {
                     each.written().complete(false);
                 }
             }
         } catch (RuntimeException | Error e) {
-            List<Pending> open = batch.stream().filter(each -> !each.written().isDone()).toList();
+            List<Pending> open =
+                    batch.stream().filter(each -> !each.written().isDone()).toList();
             if (batch.size() > 1 && !thread.isShutdown()) {
                 // The store may have rejected only one of the entries.
                 open.forEach(each -> writeBatch(List.of(each)));

@@ -59,7 +59,9 @@ class JournalWriterTest {
 
     private static JournalWriter writer(Consumer<List<?>> onWrite) {
         return new JournalWriter((JournalStore) Proxy.newProxyInstance(
-                JournalStore.class.getClassLoader(), new Class<?>[] {JournalStore.class}, (proxy, method, arguments) -> {
+                JournalStore.class.getClassLoader(),
+                new Class<?>[] {JournalStore.class},
+                (proxy, method, arguments) -> {
                     onWrite.accept((List<?>) arguments[0]);
                     return arguments[0];
                 }));

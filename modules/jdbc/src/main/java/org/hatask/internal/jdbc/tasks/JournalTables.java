@@ -88,7 +88,8 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
 
     @Override
     public boolean isClaimed(TaskRecord task) {
-        return connections.runReadCommitted(session -> TaskUpdates.readClaims(session, CLAIMS, List.of(task)).test(task));
+        return connections.runReadCommitted(session ->
+                TaskUpdates.readClaims(session, CLAIMS, List.of(task)).test(task));
     }
 
     /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
