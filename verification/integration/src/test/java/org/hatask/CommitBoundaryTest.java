@@ -393,6 +393,35 @@ abstract class CommitBoundaryTest {
     }
 
     @Test
+    void aRepeatedAttemptWaitsForALockedKeyBeyondTheStatementTimeout() {
+        assumeTrue(url.contains("postgresql"), "Reads the lock waits of PostgreSQL");
+        String longWaits =
+                "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query_start < now() - INTERVAL '11 seconds'";
+        register(run, () -> write("next"));
+        Runnable followUp =
+                () -> tasks.prepare("plain", run).idempotencyKey(run).submit();
+        CountDownLatch locked = new CountDownLatch(1);
+        String id = submit("plain", () -> {
+            locked.await();
+            if (!first.get()) {
+                followUp.run();
+            }
+            onFirstCommit(commit -> {
+                breakConnection();
+                commit.run();
+            });
+        });
+
+        inNewTransaction(() -> {
+            followUp.run();
+            locked.countDown();
+            await().atMost(LONG).until(() -> !outside.queryForList(longWaits).isEmpty());
+        });
+
+        assertEnds(id, SUCCEEDED, "next");
+    }
+
+    @Test
     void aLockedRowDelaysOnlyTheCheckpointOfItsTask() {
         String id = submit("atMostOnce", () -> {
             TaskContext context = TaskContext.current();

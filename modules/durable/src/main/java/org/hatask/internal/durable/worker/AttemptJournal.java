@@ -333,6 +333,12 @@ public final class AttemptJournal implements Journal {
         }
     }
 
+    /** Returns whether the current thread executes a task of which an earlier attempt may still have an open transaction. */
+    public static boolean currentTaskWasTakenOver() {
+        return Journal.current() instanceof AttemptJournal journal
+                && journal.record().attempts().stream().anyMatch(TaskAttempt::wasInterruptedOrLost);
+    }
+
     /** Returns {@link OnFailure#skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */
     public static boolean currentTaskSkipsDefault() {
         return Journal.current() instanceof AttemptJournal journal

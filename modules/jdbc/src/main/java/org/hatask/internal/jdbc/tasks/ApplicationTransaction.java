@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.submit.TransactionScope;
+import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
@@ -187,6 +188,10 @@ final class ApplicationTransaction {
             holder.requested();
             try {
                 SqlSession session = connections.session(holder.getConnection());
+                if (AttemptJournal.currentTaskWasTakenOver()) {
+                    // A frozen attempt may have locked the same keys. A timeout would fail the task.
+                    session = new SqlSession(session.connection(), session.dialect(), /* timeoutSeconds= */ 0, false);
+                }
                 if (isRouted()) {
                     requirePolledTable(task, session);
                 }
