@@ -20,6 +20,7 @@ import javax.sql.DataSource;
 import org.hatask.support.Polling;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.ProcessStat;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.util.FileSystemUtils;
@@ -110,14 +111,17 @@ public final class DatabaseServer implements AutoCloseable {
                 "--locale=C",
                 "--no-sync");
         Files.write(data.resolve("postgresql.conf"), List.of(settings), StandardOpenOption.APPEND);
-        int port = FreePorts.one();
+        return startPostgreSql(directory, FreePorts.one(), durable);
+    }
+
+    private static DatabaseServer startPostgreSql(Path directory, int port, boolean durable) throws Exception {
         // INT: a quick but orderly shutdown.
         Process process = start(
                 directory,
                 "INT",
-                server.toString(),
+                DatabaseKind.POSTGRESQL.server().toString(),
                 "-D",
-                data.toString(),
+                directory.resolve("data").toString(),
                 "-p",
                 "" + port,
                 "-c",
@@ -128,6 +132,61 @@ public final class DatabaseServer implements AutoCloseable {
                 "fsync=" + (durable ? "on" : "off"));
         return new DatabaseServer(directory, "jdbc:postgresql://127.0.0.1:" + port + "/postgres", "test", process)
                 .awaitStart();
+    }
+
+    /**
+     * Starts an asynchronous streaming replica of this PostgreSQL server. The caller closes the replica.
+     *
+     * @param port a free port, for example that of a former primary
+     */
+    public DatabaseServer replica(int port) throws Exception {
+        Path directory = newDirectory(DEFAULT_PARENT);
+        runToCompletion(
+                directory,
+                DatabaseKind.POSTGRESQL.server().resolveSibling("pg_basebackup").toString(),
+                "--pgdata=" + directory.resolve("data"),
+                "--host=127.0.0.1",
+                "--port=" + port(),
+                "--username=" + user,
+                "--write-recovery-conf",
+                "--checkpoint=fast",
+                "--no-sync");
+        return startPostgreSql(directory, port, false);
+    }
+
+    /** Makes each commit on this primary wait for its replica. */
+    public void replicateSynchronously() {
+        configure("synchronous_standby_names", "*");
+        awaitTrue("SELECT count(*) > 0 FROM pg_stat_replication WHERE sync_state = 'sync'");
+    }
+
+    /** Disconnects this replica as soon as it has all earlier commits of the primary. A promotion loses the later commits. */
+    public void stopReplicating(DatabaseServer primary) {
+        String position = primary.jdbc().queryForObject("SELECT pg_current_wal_flush_lsn()", String.class);
+        awaitTrue("SELECT pg_last_wal_replay_lsn() >= '" + position + "'");
+        configure("primary_conninfo", "");
+        awaitTrue("SELECT count(*) = 0 FROM pg_stat_wal_receiver");
+    }
+
+    /** Makes this replica a primary, and waits until it accepts writes. The old primary is not stopped. */
+    public void promote() {
+        jdbc().execute("SELECT pg_promote(wait => false)");
+        awaitTrue("SELECT NOT pg_is_in_recovery()");
+    }
+
+    private void configure(String setting, String value) {
+        jdbc().execute("ALTER SYSTEM SET " + setting + " = '" + value + "'");
+        jdbc().execute("SELECT pg_reload_conf()");
+    }
+
+    private void awaitTrue(String query) {
+        if (!Polling.until(START_TIMEOUT, () -> Boolean.TRUE.equals(jdbc().queryForObject(query, Boolean.class)))) {
+            throw new IllegalStateException("The query did not become true on " + url + ": " + query);
+        }
+    }
+
+    private JdbcTemplate jdbc() {
+        return new JdbcTemplate(dataSource(""));
     }
 
     /**
