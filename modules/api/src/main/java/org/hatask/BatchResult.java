@@ -24,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * page by page, so they need little memory. They may block, and throw {@link TaskStoreException} if the store does not respond. A child
  * that has a {@code then} task of its own appears with the outcome and the result of that task.
  *
+ * <p>The streams throw {@link HaException} if this node cannot read a value of a child. If that exception ends the method, the {@code
+ * then} task waits for a node that can read the value. This uses up no attempt, and does not apply with {@link NodeLoss#FAIL}.
+ *
  * <p>An instance is thread-safe. It cannot be an argument of another task call.
  */
 public interface BatchResult {
@@ -74,9 +77,6 @@ public interface BatchResult {
      * Returns the results of the {@link #parts()} that have succeeded, except null results. If this node lacks the task of a child, or
      * declares another result type, the result is deserialized as {@code type}. That needs the exact class, without type parameters.
      *
-     * <p>If a {@link TaskResultException} ends the {@code then} task, and another node has both that task and the missing task, the {@code
-     * then} task runs again after two seconds. This uses up no attempt, and does not apply with {@link NodeLoss#FAIL}.
-     *
      * @param type the result type, or a wrapper class for a primitive type; the stream throws {@link ClassCastException} for another result
      */
     default <T> Stream<T> results(Class<T> type) {
@@ -88,7 +88,7 @@ public interface BatchResult {
      *
      * @param id the id of the child
      * @param task the name of the child's task
-     * @param arguments the arguments of the child; empty if this node cannot deserialize them
+     * @param arguments the arguments of the child
      * @param state the state of the child
      * @param result the result; null unless the child has succeeded and returned a value
      * @param error a description of why the child has failed or was parked, or why its result cannot be deserialized; otherwise null

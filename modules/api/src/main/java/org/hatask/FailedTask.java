@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param id the {@link TaskContext#taskId()} of the failed task or scheduled run
  * @param task the name of the failed task
  * @param idempotencyKey the {@linkplain TaskSubmission#idempotencyKey key} of the submission; null if there is none
- * @param arguments the arguments of the failed task, whose elements may be null. Null if the handler's node lacks the task or cannot read
- *     the arguments, or if they do not fit into {@code ha.task-store.max-payload} together with the other values
+ * @param arguments the arguments of the failed task, whose elements may be null. Null for a {@code then} task or a handler,
+ *     or if they do not fit into {@code ha.task-store.max-payload} together with the other values
  * @param reason why the task failed
  * @param message a description of the failure in one line
  * @param exception the exception of the method. Null unless the reason is {@link Reason#THREW}, and under the conditions given for the
@@ -59,8 +59,6 @@ public record FailedTask(
         /** The time to live ended before the next attempt. */
         EXPIRED,
         /** The task was {@linkplain TaskState#PARKED parked}, because several nodes died while they executed the task. */
-        POISON,
-        /** The task was {@linkplain TaskState#PARKED parked}, because it cannot start, for example with unreadable arguments. */
-        UNRUNNABLE
+        POISON
     }
 }

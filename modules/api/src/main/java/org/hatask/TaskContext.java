@@ -169,7 +169,8 @@ public interface TaskContext {
      * there is none, or if the task is not durable.
      *
      * @param type the class of the saved value, or a superclass
-     * @throws HaException if the saved value cannot be read as that type
+     * @throws HaException if the saved value cannot be read as that type. If this exception ends the method, the task waits for a node
+     *     that can read the value
      */
     default <T> Optional<T> checkpoint(Class<T> type) {
         return Optional.empty();

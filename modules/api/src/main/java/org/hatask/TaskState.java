@@ -21,8 +21,7 @@ public enum TaskState {
     /** The application or an operator has cancelled the task. This state is final. */
     CANCELLED,
     /**
-     * The task is suspended, because several nodes died while executing it or because it cannot be read. An operator must retry or
-     * cancel it.
+     * The task is suspended, because several nodes died while executing it. An operator must retry or cancel it.
      */
     PARKED;
 

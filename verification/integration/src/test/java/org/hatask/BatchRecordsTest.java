@@ -112,18 +112,9 @@ class BatchRecordsTest {
         String template =
                 tasks.prepare("parent").startAfter(Duration.ofDays(1)).submit().id();
         TaskRecord call = store.find(List.of(template)).get(0);
-        store.submit(List.of(TaskRecord.submitted(
-                        "run",
-                        "parent",
-                        call.signature(),
-                        call.arguments(),
-                        store.now(),
-                        "n1",
-                        null,
-                        Duration.ZERO,
-                        null,
-                        1)
-                .withSchedule(new ScheduledRun("s", store.now()))));
+        store.submit(List.of(
+                TaskRecord.submitted("run", "parent", call.arguments(), store.now(), "n1", null, Duration.ZERO, null, 1)
+                        .withSchedule(new ScheduledRun("s", store.now()))));
         eventually(() -> tasks.findBatch("run")
                 .filter(batch -> batch.state() == BatchState.ABANDONED)
                 .isPresent());

@@ -217,14 +217,12 @@ class DurableEndpointTest {
     }
 
     @Test
-    void quarantinedTaskIsRetried() throws Exception {
+    void unreadableTaskIsRetried() throws Exception {
         json(post("{\"action\": \"pause\", \"task\": \"desk.book\"}"));
         String id = tasks().submit("desk.book", new Trade("t-4711")).id();
         READABLE.set(false);
         json(post("{\"action\": \"resume\", \"task\": \"desk.book\"}"));
-        await().until(() -> tasks().find(id).orElseThrow().state() == TaskState.PARKED);
-        assertThat(json(get("?state=parked")).get("tasks").get(0).get("id").asText())
-                .isEqualTo(id);
+        await().until(() -> json(get("/" + id)).get("task").get("unreadable").asBoolean());
 
         READABLE.set(true);
         JsonNode answer = json(post("{\"action\": \"retry\", \"id\": \"" + id + "\"}"));
@@ -308,7 +306,7 @@ class DurableEndpointTest {
             assertThat(get("?after=" + after).body()).contains("'next'");
         }
         assertThat(get("?after=").statusCode()).isEqualTo(200);
-        assertThat(post("{\"action\": \"explode\"}").body()).contains("cancel, retry, dismiss, pause, resume");
+        assertThat(post("{\"action\": \"explode\"}").body()).contains("cancel, retry, restart, dismiss, pause, resume");
         assertThat(post("{\"action\": \"cancel\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"pause\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"cancel\", \"id\": \"nobody\"}").statusCode())

@@ -36,9 +36,6 @@ class DurableUpgradeTest {
     static class OldDesk {
 
         @HaTask(delivery = Delivery.DURABLE)
-        public void print(int number) {}
-
-        @HaTask(delivery = Delivery.DURABLE)
         public void removed() {}
     }
 
@@ -87,32 +84,25 @@ class DurableUpgradeTest {
         warnings.start();
         WATCH.addAppender(warnings);
         TaskOperator operator = TaskOperator.at(nodes.node("new1"));
-        operator.pause("desk.print");
         operator.pause("desk.removed");
         HaTasks tasks = nodes.node("old1").bean(HaTasks.class);
-        List<String> ids = List.of(
-                tasks.submit("desk.print", 7).id(), tasks.submit("desk.removed").id());
+        List<String> ids = List.of(tasks.submit("desk.removed").id());
         assertThat(unrunnable("new1")).isEmpty();
 
         nodes.stop("old1");
-        operator.resume("desk.print");
         operator.resume("desk.removed");
 
         JsonNode reported = unrunnable("new1");
-        assertThat(reported.findValuesAsText("task")).containsExactly("desk.print", "desk.removed");
-        assertThat(reported.findValuesAsText("why"))
-                .containsExactly(
-                        "the task has different parameter or return types on these nodes: new1",
-                        "no node has a task of this name");
+        assertThat(reported.findValuesAsText("task")).containsExactly("desk.removed");
+        assertThat(reported.findValuesAsText("why")).containsExactly("no node has a task of this name");
+
         assertThat(reported.get(0).get("waiting").asInt()).isEqualTo(1);
-        assertThat(reported.get(0).get("signature").asText()).contains("int");
-        await().until(() -> warnings.list.size() == 2);
-        assertThat(warnings.list.get(0).getFormattedMessage())
-                .contains("desk.print", "different parameter or return types", "new1");
+        await().until(() -> warnings.list.size() == 1);
+        assertThat(warnings.list.get(0).getFormattedMessage()).contains("desk.removed", "formerNames");
         nodes.add("new2");
         assertThat(unrunnable("new2").findValuesAsText("task"))
                 .as("the report of a node that is not the master")
-                .containsExactly("desk.print", "desk.removed");
+                .containsExactly("desk.removed");
         // A task of the new version overtakes the pending tasks.
         String other =
                 nodes.node("new1").bean(HaTasks.class).submit("desk.print", "x").id();

@@ -22,7 +22,6 @@ import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.TaskContext;
-import org.hatask.TaskState;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -123,23 +122,23 @@ class HostileRowsTest {
     }
 
     @Test
-    void aRowThatNamesAForeignClassParksItsTask() {
+    void aRowThatNamesAForeignClassIsUnreadable() {
         String opener = error("{'.type':'org.apache.catalina.connector.ClientAbortException','.with':['m']}");
         // Only Spring Boot 4 has Jackson 3.
         String jackson = ClassUtils.isPresent("tools.jackson.databind.JsonNode", null) ? "tools" : "com.fasterxml";
         String tree = "{'.type':'" + jackson
                 + ".jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
-        assertParked("[" + opener + "," + tree + "]", "neither in the task's signature");
+        assertUnreadable("[" + opener + "," + tree + "]", "neither in the task's signature");
     }
 
     @Test
-    void aRowWithSharedListsInASetParksItsTask() {
-        assertParked(sharedListsInASet(2), "too long to hash");
+    void aRowWithSharedListsInASetIsUnreadable() {
+        assertUnreadable(sharedListsInASet(2), "too long to hash");
     }
 
     @Test
-    void aCheckpointWithSharedListsInASetFailsItsTaskAfterTheConfiguredAttempts() {
+    void aCheckpointWithSharedListsInASetIsUnreadable() {
         String id = tasks.prepare("orders.resume")
                 .startAfter(Duration.ofDays(1))
                 .submit()
@@ -151,11 +150,11 @@ class HostileRowsTest {
                 id);
         jdbc.update("UPDATE ha_task SET due_at = submitted_at WHERE id = ?", id);
 
-        DurableTask failed = await().atMost(TestNodes.TIMEOUT)
-                .until(() -> tasks.find(id).orElseThrow(), task -> task.state() == TaskState.FAILED);
+        DurableTask waiting = await().atMost(TestNodes.TIMEOUT)
+                .until(() -> tasks.find(id).orElseThrow(), task -> task.error() != null);
 
-        assertThat(failed.attempts()).isEqualTo(2);
-        assertThat(failed.error()).contains("too long to hash");
+        assertThat(waiting.attempts()).isZero();
+        assertThat(waiting.error()).contains("too long to hash");
     }
 
     /** @param depth the number of JSON arrays that enclose the set; the reference numbers depend on this depth */
@@ -167,7 +166,7 @@ class HostileRowsTest {
         return "{'.type':'java.util.HashSet','.value':[" + lists + "]}";
     }
 
-    private static void assertParked(String value, String reason) {
+    private static void assertUnreadable(String value, String reason) {
         String id = tasks.prepare("orders.place", Map.of())
                 .startAfter(Duration.ofDays(1))
                 .submit()
@@ -175,7 +174,7 @@ class HostileRowsTest {
         jdbc.update("UPDATE ha_task SET arguments = ?, due_at = submitted_at WHERE id = ?", arguments(value), id);
 
         await().atMost(TestNodes.TIMEOUT)
-                .until(() -> tasks.find(id).orElseThrow().state() == TaskState.PARKED);
+                .until(() -> tasks.find(id).orElseThrow().error() != null);
         assertThat(jdbc.queryForObject("SELECT failure FROM ha_task WHERE id = ?", String.class, id))
                 .contains(reason);
     }

@@ -68,13 +68,13 @@ final class DurableTaskCommands {
             }
             return pauseOrResume(by, verb, filter.task());
         }
-        if (!List.of("cancel", "retry", "dismiss").contains(verb)) {
-            throw invalid("'action' must be one of cancel, retry, dismiss, pause, resume.");
+        if (!List.of("cancel", "retry", "restart", "dismiss").contains(verb)) {
+            throw invalid("'action' must be one of cancel, retry, restart, dismiss, pause, resume.");
         }
-        if (id == null) {
+        if (id == null && !verb.equals("restart")) {
             return changeAll(by, BulkChange.Action.valueOf(verb.toUpperCase(Locale.ROOT)), filter);
         }
-        if (id.isBlank() || !filter.isEmpty()) {
+        if (id == null || id.isBlank() || !filter.isEmpty()) {
             throw invalid("'id' must be the id of the task to " + verb + ", and cannot be combined with a filter.");
         }
         return verb.equals("dismiss") ? dismiss(by, id.strip()) : cancelOrRetry(by, verb, id.strip());
@@ -123,6 +123,9 @@ final class DurableTaskCommands {
         manager.explainUnreleased(id).ifPresent(reason -> {
             throw new RequestException(409, reason);
         });
+        if (verb.equals("restart")) {
+            manager.journal().deleteCheckpoint(id);
+        }
         boolean cancels = verb.equals("cancel");
         TaskRecord changed = orConflict(() -> cancels ? manager.cancel(id) : manager.retry(id))
                 .orElseThrow(() -> new RequestException(
@@ -130,7 +133,7 @@ final class DurableTaskCommands {
                         "The task is " + find(id).state() + ": "
                                 + (cancels
                                         ? "a finished task cannot be cancelled, unless it has an unresolved failure."
-                                        : "only a FAILED or PARKED task can be retried.")));
+                                        : "only a FAILED, PARKED or unreadable task can be retried.")));
         log.info("Durable task {}: {} requested by {}", changed, verb, sanitize(by));
         return new TaskResponse(
                 changed.state() == TaskState.RUNNING

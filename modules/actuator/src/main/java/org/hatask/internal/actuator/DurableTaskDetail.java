@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record DurableTaskDetail(
         DurableTaskInfo task,
-        String signature,
         int nodeDeaths,
         boolean cancelRequested,
         boolean hasCheckpoint,
@@ -38,7 +37,6 @@ public record DurableTaskDetail(
     static DurableTaskDetail of(TaskRecord task, TaskManager manager) {
         return new DurableTaskDetail(
                 DurableTaskInfo.of(manager.journal().withProgress(List.of(task)).get(0), manager),
-                task.signature(),
                 task.nodeDeaths(),
                 task.cancelRequested(),
                 task.state() != TaskState.SUCCEEDED && manager.journal().hasCheckpoint(task.id()),

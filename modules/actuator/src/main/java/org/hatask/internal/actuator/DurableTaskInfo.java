@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the idempotency key
  * @param taskKey the start of the {@link org.hatask.TaskKey} argument
  * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
+ * @param unreadable whether the task waits for a node that can read its values
  * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -29,6 +30,7 @@ public record DurableTaskInfo(
         @Nullable String taskKey,
         int priority,
         boolean haltsKey,
+        boolean unreadable,
         Instant dueAt,
         @Nullable Instant expiresAt,
         @Nullable Instant endedAt,
@@ -52,6 +54,7 @@ public record DurableTaskInfo(
                 taskKey == null ? null : sanitize(taskKey),
                 task.flow().priority(),
                 manager.haltsKey(task),
+                task.isUnreadable(),
                 task.dueAt(),
                 task.expiresAt(),
                 task.endedAt(),

@@ -221,7 +221,8 @@ public class HaEndpoint {
      *
      * @param action {@code cancel}, {@code retry} or {@code dismiss} for one task, a schedule or all matching tasks; {@code
      *     pause} or {@code resume} for a name or a schedule; {@code run}, {@code change} or {@code restore} for a
-     *     schedule; {@code change} or {@code restore} for a limit; {@code cancel} or {@code retry} for a batch
+     *     schedule; {@code change} or {@code restore} for a limit; {@code cancel} or {@code retry} for a batch;
+     *     {@code restart} to retry one task without its checkpoint
      * @param id the id of a durable task, a batch or a schedule. The schedule that {@code @Scheduled} declares has no id
      * @param task the task name
      * @param cron the new expression for {@code change}, evaluated in {@code zone}

@@ -355,7 +355,7 @@ final class StatusEvaluator {
                         TaskCounts.format(tasks.waiting()) + " durable tasks " + tasks.task() + " cannot be executed: "
                                 + tasks.why(),
                         null,
-                        "Start a node that has the task with the same signature, or cancel the tasks"));
+                        tasks.remedy()));
         if (durable.quarantined() > 0) {
             warn(
                     Runbook.ROWS_QUARANTINED,

@@ -339,7 +339,8 @@ class StatusEvaluatorTest {
         durable = new DurableStatus(
                 null,
                 Map.of("desk.confirm", 300L),
-                List.of(new UnrunnableTasks("desk.old", "void()", 2, "no node has a task of this name")),
+                List.of(new UnrunnableTasks(
+                        "desk.old", 2, "no node has a task of this name", "Start a node, or cancel the tasks")),
                 List.of(),
                 List.of(),
                 List.of(),

@@ -137,6 +137,11 @@ public record Node(
         return hash == signature.hashCode() ? Optional.empty() : Optional.of("has another signature");
     }
 
+    /** Returns whether the node has a task of this name, or its tasks are unknown. */
+    public boolean mayHaveTask(String taskName) {
+        return tasks == null || tasks.containsKey(taskName);
+    }
+
     public Node withState(NodeState newState) {
         return copy(newState, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore);
     }

@@ -41,6 +41,7 @@ import org.hatask.internal.durable.worker.TaskSignals;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
 import org.hatask.internal.durable.worker.TaskSupervisor;
 import org.hatask.internal.durable.worker.TaskWorker;
+import org.hatask.internal.durable.worker.UnreadableTasks;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
@@ -150,7 +151,7 @@ final class DurableRuntime {
                 },
                 worker::wake,
                 limits::countsRunningTasks);
-        backlog = new BacklogMonitor(store, cluster, dependencies.mastership(), activity);
+        backlog = new BacklogMonitor(store, cluster, registry, dependencies.mastership(), activity);
 
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
         awaited = new AwaitedTasks(store, dependencies);
@@ -182,6 +183,9 @@ final class DurableRuntime {
                         polling,
                         storeMonitor)
                 .scheduleEvery(CLEANUP_CHECK_INTERVAL);
+        UnreadableTasks unreadable = new UnreadableTasks(store, cluster, registry, worker);
+        new PeriodicJob("review unreadable tasks", unreadable::tick, newScheduler(1), storeMonitor)
+                .scheduleScanEvery(POLL_INTERVAL);
         housekeeping = newScheduler(1);
         new PeriodicJob("save the activity", activity::tick, housekeeping, storeMonitor).scheduleEvery(CHECK_INTERVAL);
         new Housekeeper(store, changesIn.apply(store), worker.lease(), settings.retention(), System::nanoTime)

@@ -300,7 +300,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             return TaskRecord.submitted(
                             id,
                             storedName(),
-                            task.signature(),
                             new RecordedCall(callerContext.captureForStore(task.name()), arguments).text(),
                             now,
                             cluster.view().self().id(),
@@ -570,7 +569,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             case THREW -> readThrownException(record, failure, message, node);
             case TIMED_OUT -> new TaskTimeoutException(message, record.task(), record.id(), node, null);
             case OUTCOME_UNKNOWN -> new TaskOutcomeUnknownException(message, record.task(), record.id(), node, null);
-            case EXPIRED, POISON, UNRUNNABLE ->
+            case EXPIRED, POISON, UNREADABLE ->
                 new TaskRejectedException(
                         message,
                         record.task(),

@@ -304,7 +304,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /**
-     * Restarts a FAILED or PARKED task with a new set of attempts.
+     * Restarts a FAILED, PARKED or unreadable task with a new set of attempts.
      *
      * @return the changed task; empty if the task does not exist or is in another state
      */
@@ -325,7 +325,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /** Returns whether {@link #changeAll} would change this task if the filter matches the task. */
     public boolean allows(BulkChange.Action action, TaskRecord task) {
         return switch (action) {
-            case RETRY -> task.state() == TaskState.FAILED || task.state() == TaskState.PARKED;
+            case RETRY -> task.allowsRetry();
             case CANCEL ->
                 task.state().isFinal()
                         ? task.failedAt() != null
@@ -505,14 +505,14 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */
     public List<UnrunnableTasks> unrunnable() {
-        return UnrunnableTasks.find(
-                store().waiting(), dependencies.cluster().view().members());
+        return runtime.map(current -> current.backlog.findUnrunnable(store().waiting()))
+                .orElse(List.of());
     }
 
     /** Returns the names of this node's durable tasks and of all waiting tasks. */
     public SortedSet<String> names() {
         SortedSet<String> names = new TreeSet<>();
-        store().waiting().forEach(variant -> names.add(variant.task()));
+        store().waiting().forEach(tasks -> names.add(tasks.task()));
         names.addAll(ownNames());
         return names;
     }
@@ -531,10 +531,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      */
     public boolean isKnown(String task) {
         List<Node> members = dependencies.cluster().view().members();
-        return members.isEmpty()
-                || members.stream()
-                        .anyMatch(node -> node.tasks() == null || node.tasks().containsKey(task))
-                || names().contains(task);
+        return members.isEmpty() || members.stream().anyMatch(node -> node.mayHaveTask(task)) || names().contains(task);
     }
 
     /** Stops all nodes from claiming tasks of this name. Running tasks continue. */

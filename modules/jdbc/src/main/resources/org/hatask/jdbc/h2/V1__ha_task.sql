@@ -7,7 +7,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     state            VARCHAR NOT NULL,
     quarantined_from VARCHAR,                        -- the state of a corrupt row before it became QUARANTINED
     -- The call
-    signature        VARCHAR NOT NULL,               -- the parameter and return types of the method
     arguments        CLOB NOT NULL,
     submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     submitted_by     VARCHAR NOT NULL,               -- the id of a node
@@ -22,6 +21,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN DEFAULT FALSE NOT NULL, -- whether the tasks of the key run in the order of their commits
     place            BIGINT,                         -- the position in the order of the key
     predecessor      VARCHAR,                        -- the id of a replaced task, which must stop running first
+    unreadable_on    VARCHAR,                        -- the incarnations that cannot read the values, and leave the task to others
+    unreadable_group BIGINT,                         -- stands for task and unreadable_on in an index
     -- The claim
     claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
     worker_id        VARCHAR,                        -- the row of ha_worker, while RUNNING
@@ -64,6 +65,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, dismissed, batch_i
 CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, waiting, key_hash, task, priority, due_at, place);
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, dismissed, key_hash, task, place);
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at DESC, id DESC);
+CREATE INDEX IF NOT EXISTS ha_task_unreadable ON ha_task (cluster, unreadable_group, due_at, submitted_at);
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);
 
 -- Succeeded and cancelled tasks. The columns have the same meaning as in ha_task.
@@ -73,7 +75,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             VARCHAR NOT NULL,
     state            VARCHAR NOT NULL,
     quarantined_from VARCHAR,
-    signature        VARCHAR NOT NULL,
     arguments        CLOB NOT NULL,
     submitted_at     TIMESTAMP(3) WITH TIME ZONE NOT NULL,
     submitted_by     VARCHAR NOT NULL,
@@ -86,6 +87,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     key_hash         VARCHAR,
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
+    unreadable_on    VARCHAR,
     claim_no         BIGINT NOT NULL DEFAULT 0,
     last_node_id     VARCHAR,
     cancel_requested BOOLEAN NOT NULL,
@@ -229,8 +231,7 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     due_at           TIMESTAMP(3) WITH TIME ZONE,          -- when to submit that run, or null while paused, ended or in a run
     run_id           VARCHAR,                              -- the task of the unfinished run
     run_kind         VARCHAR,                              -- PLANNED, EXTRA or REMOVED
-    signature        VARCHAR NOT NULL,                     -- this column and the next five are copied into each run
-    arguments        CLOB NOT NULL,
+    arguments        CLOB NOT NULL,                        -- this column and the next four are copied into each run
     task_key         CLOB,
     max_attempts     INTEGER NOT NULL,
     priority         INTEGER NOT NULL,

@@ -8,7 +8,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     state            VARCHAR(100) NOT NULL,
     quarantined_from VARCHAR(100),                   -- the state of a corrupt row before it became QUARANTINED
     -- The call
-    signature        TEXT NOT NULL,                  -- the parameter and return types of the method
     arguments        LONGTEXT NOT NULL,
     submitted_at     DATETIME(3) NOT NULL,
     submitted_by     VARCHAR(255) NOT NULL,          -- the id of a node
@@ -23,6 +22,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of the key run in the order of their commits
     place            BIGINT,                         -- the position in the order of the key
     predecessor      VARCHAR(100),                   -- the id of a replaced task, which must stop running first
+    unreadable_on    TEXT,                           -- the incarnations that cannot read the values, and leave the task to others
+    unreadable_group BIGINT,                         -- stands for task and unreadable_on in an index
     -- The claim
     claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
     worker_id        VARCHAR(255),                   -- the row of ha_worker, while RUNNING
@@ -62,6 +63,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_in_lane (cluster, waiting, key_hash, task, priority, due_at, place),
     INDEX ha_task_order (cluster, dismissed, key_hash, task, place),
     INDEX ha_task_by_key (cluster, key_hash, task, state, submitted_at, id),
+    INDEX ha_task_unreadable (cluster, unreadable_group, due_at, submitted_at),
     INDEX ha_task_in_batch (batch_id, batch_index)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 
@@ -72,7 +74,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             VARCHAR(255) NOT NULL,
     state            VARCHAR(100) NOT NULL,
     quarantined_from VARCHAR(100),
-    signature        TEXT NOT NULL,
     arguments        LONGTEXT NOT NULL,
     submitted_at     DATETIME(3) NOT NULL,
     submitted_by     VARCHAR(255) NOT NULL,
@@ -85,6 +86,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     key_hash         VARCHAR(32) CHARACTER SET ascii COLLATE ascii_bin,
     ordered          BOOLEAN NOT NULL DEFAULT FALSE,
     predecessor      VARCHAR(100),
+    unreadable_on    TEXT,
     claim_no         BIGINT NOT NULL DEFAULT 0,
     last_node_id     VARCHAR(255),
     cancel_requested BOOLEAN NOT NULL,
@@ -229,8 +231,7 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     due_at           DATETIME(3),                    -- when to submit that run, or null while paused, ended or in a run
     run_id           VARCHAR(100),                   -- the task of the unfinished run
     run_kind         VARCHAR(100),                   -- PLANNED, EXTRA or REMOVED
-    signature        MEDIUMTEXT NOT NULL,            -- this column and the next five are copied into each run
-    arguments        LONGTEXT NOT NULL,
+    arguments        LONGTEXT NOT NULL,              -- this column and the next four are copied into each run
     task_key         LONGTEXT,
     max_attempts     INTEGER NOT NULL,
     priority         INTEGER NOT NULL,

@@ -8,7 +8,6 @@ CREATE TABLE IF NOT EXISTS ha_task (
     state            TEXT COLLATE "C" NOT NULL,
     quarantined_from TEXT,                           -- the state of a corrupt row before it became QUARANTINED
     -- The call
-    signature        TEXT NOT NULL,                  -- the parameter and return types of the method
     arguments        TEXT NOT NULL,
     submitted_at     TIMESTAMPTZ(3) NOT NULL,
     submitted_by     TEXT NOT NULL,                  -- the id of a node
@@ -23,6 +22,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     ordered          BOOLEAN NOT NULL DEFAULT FALSE, -- whether the tasks of the key run in the order of their commits
     place            BIGINT,                         -- the position in the order of the key
     predecessor      TEXT COLLATE "C",               -- the id of a replaced task, which must stop running first
+    unreadable_on    TEXT,                           -- the incarnations that cannot read the values, and leave the task to others
+    unreadable_group BIGINT,                         -- stands for task and unreadable_on in an index
     -- The claim
     claim_no         BIGINT NOT NULL DEFAULT 0,      -- rises with each claim, so that an earlier attempt cannot write
     worker_id        TEXT COLLATE "C",               -- the row of ha_worker, while RUNNING
@@ -69,6 +70,8 @@ CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, pl
     WHERE place IS NOT NULL AND (state <> 'FAILED' OR failed_at IS NOT NULL);
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at, id)
     WHERE key_hash IS NOT NULL AND submitted_at IS NOT NULL;
+CREATE INDEX IF NOT EXISTS ha_task_unreadable ON ha_task (cluster, unreadable_group, due_at, submitted_at)
+    WHERE unreadable_group IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index) WHERE batch_id IS NOT NULL;
 
 -- Succeeded and cancelled tasks. The columns have the same meaning as in ha_task.
@@ -78,7 +81,6 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     task             TEXT COLLATE "C" NOT NULL,
     state            TEXT COLLATE "C" NOT NULL,
     quarantined_from TEXT,
-    signature        TEXT NOT NULL,
     arguments        TEXT NOT NULL,
     submitted_at     TIMESTAMPTZ(3) NOT NULL,
     submitted_by     TEXT NOT NULL,
@@ -91,6 +93,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     key_hash         TEXT COLLATE "C",
     ordered          BOOLEAN NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
+    unreadable_on    TEXT,
     claim_no         BIGINT NOT NULL DEFAULT 0,
     last_node_id     TEXT,
     cancel_requested BOOLEAN NOT NULL,
@@ -237,8 +240,7 @@ CREATE TABLE IF NOT EXISTS ha_schedule (
     due_at           TIMESTAMPTZ(3),                 -- when to submit that run, or null while paused, ended or in a run
     run_id           TEXT COLLATE "C",               -- the task of the unfinished run
     run_kind         TEXT COLLATE "C",               -- PLANNED, EXTRA or REMOVED
-    signature        TEXT NOT NULL,                  -- this column and the next five are copied into each run
-    arguments        TEXT NOT NULL,
+    arguments        TEXT NOT NULL,                  -- this column and the next four are copied into each run
     task_key         TEXT,
     max_attempts     INTEGER NOT NULL,
     priority         INTEGER NOT NULL,

@@ -33,9 +33,8 @@ import org.junit.jupiter.api.Test;
 public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTest {
 
     public static final Duration LEASE = Duration.ofSeconds(60);
-    public static final String SIGNATURE = "(java.lang.String)void";
-    public static final ClaimRequest.Claimable WANTED =
-            new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(), NodeLoss.RERUN);
+
+    public static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN);
     public static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     @Test
@@ -133,7 +132,6 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     public static final class Builder {
 
         private final String name;
-        private String signature = SIGNATURE;
         private String arguments = "[\"ü€😀\"]";
         private @Nullable String key;
         private Duration delay = Duration.ZERO;
@@ -143,11 +141,6 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
 
         public Builder(String name) {
             this.name = name;
-        }
-
-        public Builder signature(String value) {
-            signature = value;
-            return this;
         }
 
         public Builder arguments(String value) {
@@ -184,7 +177,6 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
             return TaskRecord.submitted(
                     UUID.randomUUID().toString(),
                     name,
-                    signature,
                     arguments,
                     at != null ? at : store.now(),
                     "n1",

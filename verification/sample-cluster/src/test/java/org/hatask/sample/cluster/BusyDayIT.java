@@ -121,9 +121,8 @@ class BusyDayIT extends ProcessTest {
     /** The large tasks are the newest, so they are on the first page of every list. */
     private void fillBacklog(NodeProcess node) {
         post(node, "/reminders?count=1&characters=10").join();
-        String columns =
-                "cluster, task, signature, state, submitted_at, submitted_by, due_at, max_attempts, attempts_before,"
-                        + " node_deaths, cancel_requested, arguments, attempts";
+        String columns = "cluster, task, state, submitted_at, submitted_by, due_at, max_attempts, attempts_before,"
+                + " node_deaths, cancel_requested, arguments, attempts";
         jdbc.update("INSERT INTO ha_task (id, " + columns + ") SELECT 'copy-' || n, " + columns
                 + " FROM ha_task, generate_series(2, " + BACKLOG + ") n WHERE task = 'remind'");
         for (int i = 0; i < LARGE_TASKS / 5; i++) {

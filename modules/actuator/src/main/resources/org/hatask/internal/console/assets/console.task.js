@@ -11,7 +11,7 @@ export const taskView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('tasks'), text: 'Tasks' }),
   load: ({ id }) => readSubject(`/durable/${encodeURIComponent(id)}`),
-  tools: ({ data }) => data && [stateBadge(data.task.state), taskCommands(data.task)],
+  tools: ({ data }) => data && [stateBadge(data.task.state), taskCommands(data.task, data.hasCheckpoint)],
   render({ data, now }) {
     if (data === null) {
       return empty('There is no stored task with this id. A finished task is deleted when its retention ends.');
@@ -47,14 +47,14 @@ export function attempts(history, now) {
       : table('Attempts', ['Attempt', 'Outcome', 'Node', 'Started', '#Took', 'Error', hasTraces && 'Trace id'], rows));
 }
 
-function details({ task, signature, nodeDeaths, cancelRequested, hasCheckpoint, batch, startedBatch, schedule, scheduledFor }, now) {
+function details({ task, nodeDeaths, cancelRequested, hasCheckpoint, batch, startedBatch, schedule, scheduledFor }, now) {
   const keyLink = key => key && link(url('tasks', { key, state: 'all' }), key);
   return section({ id: 'details', title: 'Details' }, facts({
     Name: link(url('tasks', { name: task.task }), task.task),
     Schedule: schedule !== undefined && link(scheduleUrl(task.task, schedule), schedule || task.task),
     'Scheduled for': scheduledFor && moment(scheduledFor, now),
     Submitted: `${moment(task.submittedAt, now)} by ${task.submittedBy}`,
-    Due: !task.endedAt && moment(task.dueAt, now),
+    Due: task.unreadable ? 'when a node can read it' : !task.endedAt && moment(task.dueAt, now),
     Expires: task.expiresAt && moment(task.expiresAt, now),
     Finished: task.endedAt && moment(task.endedAt, now),
     Attempts: attemptCount(task),
@@ -67,7 +67,6 @@ function details({ task, signature, nodeDeaths, cancelRequested, hasCheckpoint, 
     'Lost nodes': nodeDeaths > 0 && String(nodeDeaths),
     Checkpoint: hasCheckpoint && 'saved',
     Cancellation: cancelRequested && 'requested',
-    Signature: code(signature),
   }));
 }
 
@@ -93,10 +92,12 @@ function attemptCount(task) {
   return task.attempts > task.maxAttempts ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
 }
 
-function taskCommands({ id, task, state, haltsKey, failedAt }) {
+function taskCommands({ id, task, state, haltsKey, failedAt, unreadable }, hasCheckpoint = false) {
+  const allowsRetry = ['FAILED', 'PARKED'].includes(state) || unreadable;
   const forTask = (verb, effect) => command({ verb, subject: task, effect, path: '/durable', body: () => ({ id }) });
   return [
-    ['FAILED', 'PARKED'].includes(state) && forTask('Retry', `Task ${id} is executed again, with its full number of attempts.`),
+    allowsRetry && forTask('Retry', `Task ${id} is executed again, with its full number of attempts.`),
+    allowsRetry && hasCheckpoint && forTask('Restart', `Task ${id} loses its checkpoint, and is executed again from its start.`),
     (haltsKey || !['SUCCEEDED', 'FAILED', 'CANCELLED'].includes(state)) && forTask('Cancel', haltsKey
       ? `Task ${id} is not executed again, and the later tasks of its key continue.`
       : `Task ${id} is not executed again. A running attempt is asked to stop.`),

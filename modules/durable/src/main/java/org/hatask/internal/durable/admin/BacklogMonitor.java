@@ -1,5 +1,7 @@
 package org.hatask.internal.durable.admin;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -7,16 +9,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.worker.UnreadableTasks;
+import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Finds waiting tasks that cannot start, because their name is paused or because no node can execute them. Every node does this, so that
- * all nodes report the same status. The master also logs one warning for each name and signature that no node can execute.
+ * all nodes report the same status. The master also logs one warning for each name that no node can execute.
  *
  * <p>This object's lock lets one thread refresh at a time; any thread may read the results.
  */
@@ -26,26 +32,25 @@ public final class BacklogMonitor {
 
     private final TaskStore store;
     private final ClusterState cluster;
+    private final TaskRegistry registry;
     private final Mastership mastership;
     private final ActivityRecorder activity;
-    private final Set<TaskVariant> loggedVariants = new HashSet<>();
+    private final Set<String> loggedNames = new HashSet<>();
     private volatile Set<String> pausedNames = Set.of();
     private volatile Map<String, Long> waitingCountsByPausedName = Map.of();
     private volatile List<UnrunnableTasks> unrunnable = List.of();
     private volatile long tasksWithoutEncryptionKey;
     private volatile long quarantined;
 
-    /** A task name with one method signature. Versions of the application may have different signatures for one name. */
-    private record TaskVariant(String task, String signature) {
-
-        static TaskVariant of(UnrunnableTasks tasks) {
-            return new TaskVariant(tasks.task(), tasks.signature());
-        }
-    }
-
-    public BacklogMonitor(TaskStore store, ClusterState cluster, Mastership mastership, ActivityRecorder activity) {
+    public BacklogMonitor(
+            TaskStore store,
+            ClusterState cluster,
+            TaskRegistry registry,
+            Mastership mastership,
+            ActivityRecorder activity) {
         this.store = store;
         this.cluster = cluster;
+        this.registry = registry;
         this.mastership = mastership;
         this.activity = activity;
     }
@@ -82,51 +87,58 @@ public final class BacklogMonitor {
         pausedNames = pausedInStore;
         List<WaitingTasks> waiting = store.waiting();
         waitingCountsByPausedName = waiting.stream()
-                .filter(variant -> pausedInStore.contains(variant.task()))
+                .filter(tasks -> pausedInStore.contains(tasks.task()))
                 .collect(Collectors.groupingBy(
                         WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
-        unrunnable = UnrunnableTasks.find(waiting, cluster.view().members());
+        unrunnable = findUnrunnable(waiting);
         if (mastership.isHeld()) {
             activity.countBacklog(dueCounts(waiting));
             logChanges();
         } else {
-            loggedVariants.clear();
+            loggedNames.clear();
         }
     }
 
+    /** Reads the tasks whose name no member has, or whose values no member can read, sorted by name. */
+    public List<UnrunnableTasks> findUnrunnable(List<WaitingTasks> waiting) {
+        ClusterView view = cluster.view();
+        List<UnrunnableTasks> found = new ArrayList<>(UnrunnableTasks.find(waiting, view.members()));
+        store.unreadableGroups().stream()
+                .filter(group -> UnreadableTasks.hasNoReader(group, view, registry))
+                .collect(Collectors.groupingBy(UnreadableGroup::task))
+                .values()
+                .forEach(groups -> UnrunnableTasks.ofUnreadable(groups, store).ifPresent(found::add));
+        found.sort(Comparator.comparing(UnrunnableTasks::task));
+        return found;
+    }
+
     private void logChanges() {
-        Set<TaskVariant> variants = unrunnable.stream().map(TaskVariant::of).collect(Collectors.toSet());
-        loggedVariants.removeIf(variant -> logIfResolved(variant, variants));
-        unrunnable.stream()
-                .filter(tasks -> loggedVariants.add(TaskVariant.of(tasks)))
-                .forEach(BacklogMonitor::logUnrunnable);
+        Set<String> names = unrunnable.stream().map(UnrunnableTasks::task).collect(Collectors.toSet());
+        loggedNames.removeIf(name -> logIfResolved(name, names));
+        unrunnable.stream().filter(tasks -> loggedNames.add(tasks.task())).forEach(BacklogMonitor::logUnrunnable);
     }
 
     public static Map<String, Long> dueCounts(List<WaitingTasks> waiting) {
         return waiting.stream()
-                .filter(variant -> variant.due() > 0)
+                .filter(tasks -> tasks.due() > 0)
                 .collect(Collectors.toMap(WaitingTasks::task, WaitingTasks::due, Long::sum));
     }
 
     /** Returns whether the warning no longer applies. */
-    private static boolean logIfResolved(TaskVariant variant, Set<TaskVariant> unrunnable) {
-        boolean resolved = !unrunnable.contains(variant);
+    private static boolean logIfResolved(String name, Set<String> unrunnable) {
+        boolean resolved = !unrunnable.contains(name);
         if (resolved) {
-            log.info(
-                    "Durable tasks '{}' {} are no longer blocked by a missing task implementation",
-                    variant.task(),
-                    variant.signature());
+            log.info("Durable tasks '{}' no longer wait for a suitable node", name);
         }
         return resolved;
     }
 
     private static void logUnrunnable(UnrunnableTasks tasks) {
         log.warn(
-                "{} durable tasks '{}' {} are waiting and cannot be executed: {}. The tasks stay stored. Start a node"
-                        + " that has a task with this name and signature, or cancel the tasks",
+                "{} durable tasks '{}' are waiting and cannot be executed: {}. The tasks stay stored. {}",
                 TaskCounts.format(tasks.waiting()),
                 tasks.task(),
-                tasks.signature(),
-                tasks.why());
+                tasks.why(),
+                tasks.remedy());
     }
 }

@@ -1,49 +1,53 @@
 package org.hatask.internal.durable.admin;
 
-import java.util.Comparator;
 import java.util.List;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
+import java.util.Optional;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
 
 /**
- * Waiting tasks that no member of the cluster can execute, according to the task lists that the members publish. The tasks stay stored, and
- * run when a node with a matching task joins.
+ * Waiting tasks that no member of the cluster can execute. The tasks stay stored, and run when a suitable node joins.
  *
  * @param task the name of the tasks
- * @param signature the signature of the task's method at the time of submission
  * @param waiting the number of tasks
  * @param why the reason, as a phrase for operators
+ * @param remedy what an operator can do
  */
-public record UnrunnableTasks(String task, String signature, long waiting, String why) {
+public record UnrunnableTasks(String task, long waiting, String why, String remedy) {
 
     /**
-     * Returns the waiting tasks that none of the members can execute. Without a member that accepts tasks the result is empty,
+     * Returns the waiting tasks whose name no member has. Without a member that accepts tasks the result is empty,
      * because no task list is available.
      */
-    public static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> allMembers) {
+    static List<UnrunnableTasks> find(List<WaitingTasks> waitingTasks, List<Node> allMembers) {
         List<Node> members = allMembers.stream().filter(Node::acceptsTasks).toList();
         return waitingTasks.stream()
-                .filter(variant -> !members.isEmpty() && members.stream().allMatch(cannotRun(variant)))
-                .map(variant -> new UnrunnableTasks(
-                        variant.task(), variant.signature(), variant.count(), why(variant, members)))
-                .sorted(Comparator.comparing(UnrunnableTasks::task).thenComparing(UnrunnableTasks::signature))
+                .filter(tasks ->
+                        !members.isEmpty() && members.stream().noneMatch(node -> node.mayHaveTask(tasks.task())))
+                .map(tasks -> new UnrunnableTasks(
+                        tasks.task(),
+                        tasks.count(),
+                        "no node has a task of this name",
+                        "Start a node that has the task or lists its name in formerNames, or cancel the tasks"))
                 .toList();
     }
 
-    private static Predicate<Node> cannotRun(WaitingTasks variant) {
-        return node ->
-                node.findIncompatibility(variant.task(), variant.signature()).isPresent();
-    }
-
-    private static String why(WaitingTasks variant, List<Node> members) {
-        String nodesWithName = members.stream()
-                .filter(node -> node.tasks() != null && node.tasks().containsKey(variant.task()))
-                .map(Node::id)
-                .collect(Collectors.joining(", "));
-        return nodesWithName.isEmpty()
-                ? "no node has a task of this name"
-                : "the task has different parameter or return types on these nodes: " + nodesWithName;
+    /** Counts the groups of one name, and describes their first task. */
+    static Optional<UnrunnableTasks> ofUnreadable(List<UnreadableGroup> groups, TaskStore store) {
+        List<String> ids = groups.stream()
+                .flatMap(group -> store.unreadable(group, TaskCounts.CAP).stream())
+                .limit(TaskCounts.CAP)
+                .toList();
+        return store.summaries(ids.stream().limit(1).toList()).stream()
+                .findFirst()
+                .map(first -> new UnrunnableTasks(
+                        first.task(),
+                        ids.size(),
+                        "no running version can read task " + first.id() + ". " + first.lastError(),
+                        "Start a version that can read the value, for example with a TaskMigration bean, or cancel the tasks."
+                                + " The command 'restart' discards an unreadable checkpoint"));
     }
 }

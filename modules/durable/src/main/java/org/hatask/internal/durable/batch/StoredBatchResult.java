@@ -26,6 +26,7 @@ import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;
@@ -160,7 +161,8 @@ public final class StoredBatchResult implements BatchResult {
                     e.addSuppressed(other);
                 }
             }
-            throw e;
+            // Without a cause, the result was never stored or is no longer declared, which no migration repairs.
+            throw e.getCause() != null || registry.find(task.task()).isEmpty() ? new UnreadableTaskException(e) : e;
         }
     }
 
@@ -269,14 +271,13 @@ public final class StoredBatchResult implements BatchResult {
     }
 
     private List<@Nullable Object> arguments(TaskRecord child) {
-        TaskDefinition task = registry.find(child.task()).orElse(null);
+        TaskDefinition task =
+                registry.find(child.task()).orElseThrow(() -> UnreadableTaskException.forUnknownTask(child.task()));
         try {
-            return task == null
-                    ? List.of()
-                    : Arrays.asList(codec.readArguments(
-                            task, RecordedCall.of(child).arguments().getBytes(StandardCharsets.UTF_8)));
+            return Arrays.asList(
+                    codec.readArguments(task, RecordedCall.of(child).arguments().getBytes(StandardCharsets.UTF_8)));
         } catch (CodecException e) {
-            return List.of(); // The parameters of the task have changed, or the stored arguments are corrupt.
+            throw new UnreadableTaskException(e);
         }
     }
 }

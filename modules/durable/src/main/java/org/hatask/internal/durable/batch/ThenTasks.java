@@ -34,7 +34,6 @@ record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> i
         RecordedCall call = new RecordedCall(RecordedCall.of(previous).context(), StoredBatchResult.argumentOf(batch));
         return create(batch.round == 1 ? previous.id() : ids.get(), call, now).edit(draft -> {
             draft.task = previous.task();
-            draft.signature = previous.signature();
             draft.maxAttempts = previous.maxAttempts();
             draft.flow = previous.flow();
             draft.onFailure = previous.onFailure();
@@ -48,14 +47,13 @@ record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> i
 
     private TaskRecord create(String id, RecordedCall call, Instant now) {
         String node = cluster.view().self().id();
-        return TaskRecord.submitted(id, "", "", call.text(), now, node, null, Duration.ZERO, null, 1);
+        return TaskRecord.submitted(id, "", call.text(), now, node, null, Duration.ZERO, null, 1);
     }
 
     /** Unless the task declares a priority, it overtakes all waiting tasks. */
     private void declare(TaskDraft draft, TaskDefinition task) {
         int priority = task.flow().priority();
         draft.task = task.mostCommonName(cluster.view().members());
-        draft.signature = task.signature();
         draft.maxAttempts = task.retry().maxAttempts();
         draft.flow = new TaskFlow(null, priority == 0 ? TaskFlow.MAX_PRIORITY : priority, false, null);
     }

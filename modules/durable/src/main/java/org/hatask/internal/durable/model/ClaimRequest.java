@@ -55,22 +55,21 @@ public record ClaimRequest(
     /**
      * Describes the tasks of one name that the worker may execute.
      *
-     * @param signature the signature of the method; a task with another signature is not claimed
      * @param epoch the epoch (the number that increases with every new master) under which the attempt starts, or 0 for
      *     none
      * @param others the ids of the other nodes that may execute the task
      * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
      * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
      */
-    public record Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
+    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
 
         public Claimable {
             others = Set.copyOf(others);
         }
 
         /** Describes a task without a key. */
-        public Claimable(String signature, long epoch, Set<String> others, NodeLoss onNodeLoss) {
-            this(signature, epoch, others, onNodeLoss, false);
+        public Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss) {
+            this(epoch, others, onNodeLoss, false);
         }
     }
 
@@ -117,7 +116,7 @@ public record ClaimRequest(
     /**
      * Returns the task as claimed by the worker.
      *
-     * @param task a task that is due, and whose name and signature are in this request
+     * @param task a task that is due, and whose name is in this request
      */
     public TaskRecord claim(TaskRecord task, Instant now) {
         Claimable wanted = Objects.requireNonNull(tasks.get(task.task()));

@@ -45,6 +45,9 @@ public interface JournalStore {
 
     boolean hasCheckpoint(String taskId);
 
+    /** Deletes the checkpoint, provided that the task {@linkplain TaskRecord#allowsRetry allows a retry}. */
+    void deleteCheckpoint(String taskId);
+
     /** Returns the tasks, with the latest progress in those that are running. */
     List<TaskRecord> withProgress(List<TaskRecord> tasks);
 

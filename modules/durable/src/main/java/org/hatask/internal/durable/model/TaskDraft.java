@@ -3,6 +3,8 @@ package org.hatask.internal.durable.model;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +14,6 @@ public final class TaskDraft {
 
     public String id = "";
     public String task = "";
-    public String signature = "";
     public String arguments = "";
     public TaskState state = TaskState.PENDING;
     public Instant submittedAt = Instant.EPOCH;
@@ -38,13 +39,13 @@ public final class TaskDraft {
     public TaskFlow flow = TaskFlow.NONE;
     public @Nullable String onFailure;
     public @Nullable String failureOf;
+    public Set<String> unreadableOn = new TreeSet<>();
 
     TaskDraft() {}
 
     TaskDraft(TaskRecord record) {
         id = record.id();
         task = record.task();
-        signature = record.signature();
         arguments = record.arguments();
         state = record.state();
         submittedAt = record.submittedAt();
@@ -70,10 +71,15 @@ public final class TaskDraft {
         flow = record.flow();
         onFailure = record.onFailure();
         failureOf = record.failureOf();
+        unreadableOn.addAll(record.unreadableOn());
     }
 
     public void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
         editLastAttempt(last -> last.ended(now, attemptEnd, error));
+        unreadableOn.clear();
+        if (failure != null && failure.kind() == TaskFailure.Kind.UNREADABLE) {
+            failure = null;
+        }
     }
 
     public void editLastAttempt(UnaryOperator<TaskAttempt> change) {
@@ -109,7 +115,6 @@ public final class TaskDraft {
         return new TaskRecord(
                 id,
                 task,
-                signature,
                 arguments,
                 state,
                 submittedAt,
@@ -134,6 +139,7 @@ public final class TaskDraft {
                 batch,
                 flow,
                 onFailure,
-                failureOf);
+                failureOf,
+                unreadableOn);
     }
 }

@@ -29,8 +29,8 @@ public record TaskFailure(
         EXPIRED,
         /** Several nodes died while they executed the task. */
         POISON,
-        /** No attempt could be made. */
-        UNRUNNABLE
+        /** A node could not read a stored value. The task has not failed, and waits for another node. */
+        UNREADABLE
     }
 
     public TaskFailure {

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.hatask.DurableTask;
 import org.hatask.NodeLoss;
@@ -22,7 +23,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the unique id of the task
  * @param task the name of the task
- * @param signature the signature of the method at the submission
  * @param arguments the serialized arguments
  * @param state the state
  * @param submittedAt the time of the submission
@@ -52,11 +52,12 @@ import org.jspecify.annotations.Nullable;
  * @param onFailure JSON that describes the failure handler, for nodes that do not declare the handler; may be null
  * @param failureOf the id of the task for whose failure this task was submitted as the handler, or null. The arguments then describe the
  *     failure
+ * @param unreadableOn the incarnations of the nodes that could not read a stored value of the task since its last attempt. These nodes
+ *     do not claim the task
  */
 public record TaskRecord(
         String id,
         String task,
-        String signature,
         String arguments,
         TaskState state,
         Instant submittedAt,
@@ -81,7 +82,8 @@ public record TaskRecord(
         @Nullable BatchMember batch,
         TaskFlow flow,
         @Nullable String onFailure,
-        @Nullable String failureOf) {
+        @Nullable String failureOf,
+        Set<String> unreadableOn) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
@@ -97,6 +99,7 @@ public record TaskRecord(
      */
     public TaskRecord {
         attempts = List.copyOf(attempts);
+        unreadableOn = state.isOpen() ? Set.copyOf(unreadableOn) : Set.of();
         submittedAt = StoredTimes.normalize(submittedAt);
         dueAt = StoredTimes.normalize(dueAt);
         expiresAt = expiresAt == null ? null : StoredTimes.normalize(expiresAt);
@@ -105,9 +108,7 @@ public record TaskRecord(
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
         // cleaned.
-        check(
-                OneLine.isClean(id) && OneLine.isClean(task) && OneLine.isClean(signature),
-                "its id, name or signature contains a control character");
+        check(OneLine.isClean(id) && OneLine.isClean(task), "its id or name contains a control character");
         submittedBy = OneLine.of(submittedBy);
         progress = progress == null ? null : OneLine.of(progress);
         check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
@@ -131,7 +132,6 @@ public record TaskRecord(
     public static TaskRecord submitted(
             String id,
             String task,
-            String signature,
             String arguments,
             Instant now,
             String submittedBy,
@@ -142,7 +142,6 @@ public record TaskRecord(
         TaskDraft draft = new TaskDraft();
         draft.id = id;
         draft.task = task;
-        draft.signature = signature;
         draft.arguments = arguments;
         draft.submittedBy = submittedBy;
         draft.key = key;
@@ -184,6 +183,16 @@ public record TaskRecord(
 
     public boolean isWaiting() {
         return state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
+    }
+
+    /** Returns whether the task waits for a node that can read its values. */
+    public boolean isUnreadable() {
+        return isWaiting() && !unreadableOn.isEmpty();
+    }
+
+    /** Returns whether an operator can retry the task. */
+    public boolean allowsRetry() {
+        return state == TaskState.FAILED || state == TaskState.PARKED || isUnreadable();
     }
 
     /** Returns whether the task waits, has reached its due time and has not expired. */

@@ -165,7 +165,7 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Claims tasks for a worker, in the {@linkplain ClaimRequest#order order of the request}. A task qualifies if it
-     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request lists its name and signature. The store
+     * {@linkplain TaskRecord#isDue is due}, its name is not paused and the request lists its name. The store
      * replaces each task atomically with {@link ClaimRequest#claim}.
      *
      * @return the claimed tasks; empty if the worker is not registered
@@ -227,10 +227,16 @@ public interface TaskStore extends AutoCloseable {
     TaskCounts counts();
 
     /**
-     * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and signature and in any order. The engine calls this every
+     * Counts the tasks that are PENDING or in RETRY_WAIT, due or not, by name and in any order. The engine calls this every
      * few seconds. Each count stops at {@link TaskCounts#CAP}.
      */
     List<WaitingTasks> waiting();
+
+    /** Returns the groups of the {@linkplain TaskRecord#isUnreadable unreadable} tasks, in any order. */
+    List<UnreadableGroup> unreadableGroups();
+
+    /** Returns the ids of the first tasks in a group: those that are due, and then the oldest. */
+    List<String> unreadable(UnreadableGroup group, int atMost);
 
     /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, the last submitted first. */
     List<TaskRecord> list(TaskQuery query);

@@ -218,22 +218,27 @@ public final class Transitions {
     }
 
     /**
-     * Parks a task that no node can execute, for example because its arguments are unreadable: RUNNING → PARKED. Called by the
-     * worker.
+     * Sets a waiting task aside, because the node with this incarnation cannot read a stored value. The task keeps its place in the order
+     * of its key, but is not due until another node returns it to its queue. Changes nothing if the task does not wait.
      */
-    public static TaskRecord park(TaskRecord task, Instant now, String reason) {
-        requireState(task, TaskState.RUNNING);
+    public static TaskRecord setAside(TaskRecord task, String incarnation, String problem) {
+        if (!task.isWaiting()) {
+            return task;
+        }
         return task.edit(draft -> {
-            draft.discardAttempt();
-            draft.failure = new TaskFailure(TaskFailure.Kind.UNRUNNABLE, reason, null);
-            draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : TaskState.PARKED, now);
+            draft.dueAt = StoredTimes.NEVER;
+            draft.unreadableOn.add(incarnation);
+            draft.failure = new TaskFailure(TaskFailure.Kind.UNREADABLE, problem, null);
         });
     }
 
-    /** Restarts a task with a new set of attempts: FAILED or PARKED → PENDING. Called for an operator. */
+    /** Restarts a task with a new set of attempts: FAILED, PARKED or unreadable → PENDING. Called for an operator. */
     public static TaskRecord retry(TaskRecord task, Instant now) {
-        requireState(task, TaskState.FAILED, TaskState.PARKED);
+        if (!task.allowsRetry()) {
+            throw new IllegalTransitionException("Task " + task + " is not FAILED, PARKED or unreadable");
+        }
         return task.edit(draft -> {
+            draft.unreadableOn.clear();
             draft.state = TaskState.PENDING;
             draft.dueAt = now;
             draft.expiresAt = null;

@@ -6,31 +6,28 @@ import java.util.stream.Stream;
 import org.hatask.internal.text.OneLine;
 
 /**
- * Holds the number of waiting tasks that have the same task name and method signature.
+ * Holds the number of waiting tasks that have the same task name.
  *
  * @param task the name of the tasks
- * @param signature the signature of the method at the submission
  * @param count the number of tasks that are PENDING or in RETRY_WAIT, even if paused or not due; at least 1. Counting stops at {@link TaskCounts#CAP}
  * @param due how many of the waiting tasks have reached their due time. Counting stops at {@link TaskCounts#CAP}
  */
-public record WaitingTasks(String task, String signature, long count, long due) {
+public record WaitingTasks(String task, long count, long due) {
 
     /**
-     * Replaces control characters in the name and the signature, because both may be logged. A store can count tasks
+     * Replaces control characters in the name, because it may be logged. A store can count tasks
      * without creating a {@link TaskRecord}, whose constructor would reject such characters.
      */
     public WaitingTasks {
         task = OneLine.of(task);
-        signature = OneLine.of(signature);
     }
 
-    /** Adds up the parts that have the same name and signature. */
+    /** Adds up the parts that have the same name. */
     public static List<WaitingTasks> sum(Stream<WaitingTasks> parts) {
         return List.copyOf(parts.collect(Collectors.toMap(
-                        part -> List.of(part.task, part.signature),
+                        WaitingTasks::task,
                         part -> part,
-                        (a, b) -> new WaitingTasks(
-                                a.task, a.signature, Math.min(TaskCounts.CAP, a.count + b.count), a.due + b.due)))
+                        (a, b) -> new WaitingTasks(a.task, Math.min(TaskCounts.CAP, a.count + b.count), a.due + b.due)))
                 .values());
     }
 }

@@ -17,7 +17,6 @@ import org.jspecify.annotations.Nullable;
  * @param taskKey null if the task has no key, and in a summary
  */
 public record RunTemplate(
-        String signature,
         String arguments,
         @Nullable String taskKey,
         int maxAttempts,
@@ -26,7 +25,6 @@ public record RunTemplate(
 
     static RunTemplate of(TaskRegistry registry, TaskDefinition task, String arguments, @Nullable String taskKey) {
         return new RunTemplate(
-                task.signature(),
                 arguments,
                 taskKey,
                 task.retry().maxAttempts(),
@@ -36,8 +34,7 @@ public record RunTemplate(
 
     /** Creates the task of a run. */
     public TaskRecord toTask(String id, Schedule.Key key, Instant scheduledFor, Instant now, String nodeId) {
-        return TaskRecord.submitted(
-                        id, key.task(), signature, arguments, now, nodeId, null, Duration.ZERO, null, maxAttempts)
+        return TaskRecord.submitted(id, key.task(), arguments, now, nodeId, null, Duration.ZERO, null, maxAttempts)
                 .withFlow(new TaskFlow(taskKey, priority, false, null))
                 .withOnFailure(onFailure)
                 .withSchedule(new ScheduledRun(key.id(), scheduledFor));

@@ -142,8 +142,7 @@ public record Schedule(
 
     /** Returns whether the current run waits although the schedule has changed, so that the run must be cancelled without being counted. */
     boolean isOutdated(TaskRecord task) {
-        boolean lacksNode = !task.signature().equals(template.signature())
-                || !task.task().equals(key.task()) && !declarations.isKnownToAll(task.task());
+        boolean lacksNode = !task.task().equals(key.task()) && !declarations.isKnownToAll(task.task());
         boolean isSuperseded = !isForNextTime(task)
                 || task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments()));
         return task.isWaiting()

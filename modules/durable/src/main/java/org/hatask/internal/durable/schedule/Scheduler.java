@@ -202,7 +202,7 @@ final class Scheduler {
         // A schedule of HaSchedules may be much older than the settings of its task.
         RunTemplate template = node.registry()
                 .find(schedule.key().task())
-                .filter(task -> !schedule.key().isDeclared() && task.signature().equals(stored.signature()))
+                .filter(task -> !schedule.key().isDeclared())
                 .map(task -> RunTemplate.of(node.registry(), task, stored.arguments(), stored.taskKey()))
                 .orElse(stored);
         return template.toTask(

@@ -7,7 +7,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.hatask.FailedTask;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.durable.model.RecordedCall;
@@ -33,9 +32,6 @@ public record FailureHandlers(
         TaskStore store, TaskRegistry registry, ClusterState cluster, ArgumentCodec codec, Supplier<String> ids) {
 
     private static final Logger log = LoggerFactory.getLogger(FailureHandlers.class);
-
-    /** The signature of every handler. */
-    private static final String SIGNATURE = "(" + FailedTask.class.getName() + ")void";
 
     /** Returns the task of the handler if the change fails or parks a task that has one. */
     public Optional<TaskRecord> handlerFor(TaskChange change) {
@@ -77,9 +73,10 @@ public record FailureHandlers(
         return new FailureSnapshot(
                 run.id(),
                 run.task(),
-                run.signature(),
                 run.key(),
-                RecordedCall.of(run).arguments(),
+                run.isThenTask() || run.failureOf() != null
+                        ? null
+                        : RecordedCall.of(run).arguments(),
                 Objects.requireNonNull(failed.failure()),
                 attempts,
                 attempts == 0 ? null : failed.lastNode(),
@@ -100,7 +97,6 @@ public record FailureHandlers(
                     id,
                     own.map(task -> task.mostCommonName(cluster.view().members()))
                             .orElse(handler.task()),
-                    SIGNATURE,
                     new RecordedCall(context, TaskJson.toJson(candidate)).text(),
                     snapshot.failedAt(),
                     cluster.view().self().id(),

@@ -6,10 +6,10 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.BiFunction;
 import org.hatask.FailedTask;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskJson;
+import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;
@@ -21,13 +21,10 @@ import org.slf4j.LoggerFactory;
 /**
  * The stored form of a {@link FailedTask}, in place of the arguments of a handler. The arguments and the exception of the failed task stay
  * serialized, so that a node without their classes can write the snapshot. {@link FailedTask} describes the other components.
- *
- * @param signature the signature with which the arguments were serialized
  */
 public record FailureSnapshot(
         String id,
         String task,
-        String signature,
         @Nullable String idempotencyKey,
         @Nullable String arguments,
         TaskFailure failure,
@@ -41,7 +38,7 @@ public record FailureSnapshot(
 
     public FailureSnapshot {
         // The JSON of a stored snapshot may lack any field.
-        List.of(id, task, signature, failure, failedAt).forEach(Objects::requireNonNull);
+        List.of(id, task, failure, failedAt).forEach(Objects::requireNonNull);
     }
 
     /** Returns the snapshot without the exception and, unless {@code keepArguments} is true, without the arguments. */
@@ -50,7 +47,6 @@ public record FailureSnapshot(
         return new FailureSnapshot(
                 id,
                 task,
-                signature,
                 idempotencyKey,
                 keepArguments ? arguments : null,
                 withoutError,
@@ -64,7 +60,7 @@ public record FailureSnapshot(
     /**
      * Creates the argument of a handler.
      *
-     * @throws CodecException if the JSON is invalid
+     * @throws CodecException if the JSON is invalid, or this node cannot read the arguments
      */
     public static FailedTask read(String json, TaskRegistry registry, ArgumentCodec codec) {
         return TaskJson.read(json, FailureSnapshot.class)
@@ -73,22 +69,15 @@ public record FailureSnapshot(
     }
 
     private FailedTask toFailedTask(TaskRegistry registry, ArgumentCodec codec) {
-        TaskDefinition failed = registry.find(task)
-                .filter(found -> found.signature().equals(signature))
-                .orElse(null);
+
         return new FailedTask(
                 id,
                 registry.currentName(task),
                 idempotencyKey,
-                decode(
-                        failed,
-                        arguments,
-                        (type, json) -> Collections.unmodifiableList(
-                                Arrays.<@Nullable Object>asList(codec.readArguments(type, json)))),
+                readArguments(registry, codec),
                 FailedTask.Reason.valueOf(failure.kind().name()),
                 failure.message(),
-                decode(failed, failure.error(), (type, json) -> codec.readError(type, json, String.valueOf(node))
-                        .error()),
+                readError(registry, codec),
                 attempts,
                 node,
                 scheduledTime,
@@ -96,13 +85,26 @@ public record FailureSnapshot(
                 failedAt);
     }
 
-    /** Returns null for an unreadable value, because the handler must also run if that value has caused the failure. */
-    private <T> @Nullable T decode(
-            @Nullable TaskDefinition failed, @Nullable String json, BiFunction<TaskDefinition, byte[], T> reader) {
+    private @Nullable List<@Nullable Object> readArguments(TaskRegistry registry, ArgumentCodec codec) {
+        if (arguments == null) {
+            return null;
+        }
+        TaskDefinition failed = registry.find(task).orElseThrow(() -> UnreadableTaskException.forUnknownTask(task));
+        return Collections.unmodifiableList(Arrays.<@Nullable Object>asList(
+                codec.readArguments(failed, arguments.getBytes(StandardCharsets.UTF_8))));
+    }
+
+    /** Returns null for an unreadable exception, because the message still describes the failure. */
+    private @Nullable Throwable readError(TaskRegistry registry, ArgumentCodec codec) {
+        TaskDefinition failed = registry.find(task).orElse(null);
+        String json = failure.error();
         try {
-            return failed == null || json == null ? null : reader.apply(failed, json.getBytes(StandardCharsets.UTF_8));
+            return failed == null || json == null
+                    ? null
+                    : codec.readError(failed, json.getBytes(StandardCharsets.UTF_8), String.valueOf(node))
+                            .error();
         } catch (CodecException e) {
-            log.debug("A value of the failed task {} cannot be read; its handler gets null", failed, e);
+            log.debug("The exception of the failed task {} cannot be read; its handler gets null", failed, e);
             return null;
         }
     }

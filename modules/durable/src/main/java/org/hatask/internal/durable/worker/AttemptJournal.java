@@ -13,13 +13,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.hatask.HaException;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.submit.Transaction;
 import org.hatask.internal.execute.ArgumentCodec;
@@ -238,7 +238,7 @@ public final class AttemptJournal implements Journal {
         try {
             return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
-            throw new HaException(String.valueOf(e.getMessage()), e);
+            throw new UnreadableTaskException(e);
         }
     }
 

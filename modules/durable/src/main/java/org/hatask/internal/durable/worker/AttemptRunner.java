@@ -125,7 +125,7 @@ public final class AttemptRunner {
         this.onWritten = onWritten;
         this.onCapacity = onCapacity;
         this.rules = new OutcomeRules(
-                store, codec, registry, () -> dependencies.cluster().view().members());
+                store, codec, dependencies.cluster().view().self().incarnation());
         this.onStored = writer.onStored();
         this.journalWriter = new JournalWriter(store.journal());
         this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
@@ -261,7 +261,8 @@ public final class AttemptRunner {
         });
     }
 
-    private @Nullable Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
+    @Nullable
+    Object[] readArguments(TaskDefinition task, TaskRecord record, String json) {
         if (record.isThenTask()) {
             return task.parameterTypes().isEmpty() ? new Object[0] : new Object[] {batchResults.apply(task, json)};
         }

@@ -6,22 +6,19 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.StaleEpochException;
-import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
-import org.hatask.internal.cluster.Node;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,21 +40,16 @@ final class OutcomeRules {
      */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
-    /** The delay of a {@code then} task that needs a node with the task of a child. */
-    private static final Duration HANDOVER_DELAY = Duration.ofSeconds(2);
-
     private static final String FENCED_MESSAGE =
             "The fence rejected the attempt, because the epoch of the master was stale.";
 
     private final TaskStore store;
     private final ArgumentCodec codec;
-    private final TaskRegistry registry;
-    private final Supplier<List<Node>> members;
+    private final String incarnation;
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
-    OutcomeRules(TaskStore store, ArgumentCodec codec, TaskRegistry registry, Supplier<List<Node>> members) {
-        this.registry = registry;
-        this.members = members;
+    OutcomeRules(TaskStore store, ArgumentCodec codec, String incarnation) {
+        this.incarnation = incarnation;
         this.store = store;
         this.codec = codec;
     }
@@ -85,11 +77,16 @@ final class OutcomeRules {
             // This counts towards the poison limit, because the call may have killed the node.
             return lostStep("The node that executed a nested task call was lost.");
         }
-        if (outcome instanceof Outcome.Failed failed && needsAnotherNode(claimed.record(), failed)) {
-            return record -> Transitions.delayRerunUntil(
-                    Transitions.markInterrupted(
-                            record, store.now(), "The node lacks the task of a child, so it cannot read the result."),
-                    store.now().plus(HANDOVER_DELAY));
+        String unreadable = findUnreadableValue(claimed.record(), outcome);
+        if (unreadable != null) {
+            // Staged children belong to the number of an attempt, so that number must not be used again.
+            boolean mayHaveChildren = outcome instanceof Outcome.Failed && task.then() != null;
+            return record -> Transitions.setAside(
+                    mayHaveChildren
+                            ? Transitions.markInterrupted(record, store.now(), unreadable)
+                            : Transitions.release(record, store.now()),
+                    incarnation,
+                    unreadable);
         }
         if (outcome instanceof Outcome.Failed failed) {
             UnaryOperator<TaskRecord> failure = failureStep(task, failed);
@@ -99,9 +96,7 @@ final class OutcomeRules {
                             store.now().plus(DEMOTION_DELAY))
                     : failure.apply(record);
         }
-        if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
-            return record -> Transitions.park(record, store.now(), refused.message());
-        }
+
         if (outcome instanceof Outcome.Refused refused) {
             Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
             return record -> Transitions.release(record, store.now().plus(delay));
@@ -125,16 +120,20 @@ final class OutcomeRules {
                                 + ", which stopped or could not renew its lease.");
     }
 
-    /** Returns whether a {@code then} task could not read the result of a task that this node lacks and another member has. */
-    private boolean needsAnotherNode(TaskRecord record, Outcome.Failed failed) {
-        return record.isThenTask()
-                && record.rerunsOnNodeLoss()
-                && failed.error() instanceof TaskResultException unreadable
-                && registry.find(unreadable.taskName()).isEmpty()
-                && members.get().stream()
-                        .anyMatch(node -> node.tasks() != null
-                                && node.tasks().containsKey(unreadable.taskName())
-                                && node.tasks().containsKey(record.task()));
+    /** Describes the stored value because of which the task must wait for another node; null if there is none. */
+    private static @Nullable String findUnreadableValue(TaskRecord record, Outcome outcome) {
+        if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.BAD_ARGUMENTS) {
+            return refused.message();
+        }
+        // A then task reads its values in the middle of its work, which NodeLoss.FAIL forbids to repeat.
+        if (outcome instanceof Outcome.Failed failed && (record.rerunsOnNodeLoss() || !record.isThenTask())) {
+            return failed.causes()
+                    .filter(UnreadableTaskException.class::isInstance)
+                    .findFirst()
+                    .map(Throwable::getMessage)
+                    .orElse(null);
+        }
+        return null;
     }
 
     /**

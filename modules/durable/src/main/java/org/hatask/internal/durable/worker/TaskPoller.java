@@ -283,7 +283,7 @@ final class TaskPoller {
     }
 
     /** Returns the tasks that this node may execute now. */
-    private Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
+    Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
             if (task.isStored() && hasRole(view, task) && runner.admits(task)) {
@@ -292,7 +292,6 @@ final class TaskPoller {
                 executable.put(
                         task.name(),
                         new ClaimRequest.Claimable(
-                                task.signature(),
                                 runner.epoch(task),
                                 others,
                                 task.onNodeLoss(),
@@ -313,13 +312,14 @@ final class TaskPoller {
 
     /** Returns the other members that may execute the task now. */
     static Stream<Node> otherEligibleNodes(ClusterView view, TaskDefinition task) {
-        Node self = view.self();
+        return eligibleNodes(view, task).filter(node -> !node.isSameProcessAs(view.self()));
+    }
+
+    static Stream<Node> eligibleNodes(ClusterView view, TaskDefinition task) {
         return view.members().stream()
-                .filter(node -> !node.isSameProcessAs(self)
-                        && node.canReceiveTasks()
+                .filter(node -> node.canReceiveTasks()
                         && task.labelsMissingOn(node).isEmpty()
                         && RoleRouter.hasRole(view, node, task.role(), AttemptRunner.partition(task))
-                        && node.findIncompatibility(task.nameOn(node), task.signature())
-                                .isEmpty());
+                        && node.mayHaveTask(task.nameOn(node)));
     }
 }

@@ -18,6 +18,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.hatask.BatchResult;
+import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.ClusterLimits;
@@ -160,6 +161,11 @@ public final class TaskWorker {
 
     public AttemptRunner runner() {
         return runner;
+    }
+
+    /** Returns whether this node claims the tasks with this name or former name when it has a free slot. */
+    boolean mayClaim(String task, ClusterView view) {
+        return lease.isHeld() && poller.executableTasks(view).containsKey(registry.currentName(task));
     }
 
     private void onLeaseChanged() {

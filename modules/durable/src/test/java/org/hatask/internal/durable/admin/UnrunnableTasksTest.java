@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class UnrunnableTasksTest {
 
     private static final List<WaitingTasks> WAITING =
-            List.of(new WaitingTasks("mail", "(int)void", 3, 0), new WaitingTasks("bill", "()void", 1, 0));
+            List.of(new WaitingTasks("mail", 3, 0), new WaitingTasks("bill", 1, 0));
 
     private static Node node(String id, @Nullable Map<String, String> signatures) {
         return aNode(id, id + "i")
@@ -24,7 +24,7 @@ class UnrunnableTasksTest {
     }
 
     @Test
-    void aTaskThatNoNodeHasWithItsSignatureIsReported() {
+    void aTaskThatNoNodeHasIsReported() {
         List<UnrunnableTasks> found = UnrunnableTasks.find(
                 WAITING,
                 List.of(
@@ -32,14 +32,7 @@ class UnrunnableTasksTest {
                         node("n2", Map.of()),
                         node("n3", Map.of("mail", "()void"))));
 
-        assertThat(found)
-                .containsExactly(
-                        new UnrunnableTasks("bill", "()void", 1, "no node has a task of this name"),
-                        new UnrunnableTasks(
-                                "mail",
-                                "(int)void",
-                                3,
-                                "the task has different parameter or return types on these nodes: n1, n3"));
+        assertThat(found).extracting(UnrunnableTasks::task).containsExactly("bill");
     }
 
     @Test

@@ -19,7 +19,6 @@ class TaskJsonTest {
                             TaskRecord.submitted(
                                             "id",
                                             "mail",
-                                            "()void",
                                             "[1]",
                                             NOW,
                                             "n1",

@@ -30,7 +30,7 @@ class TaskRecordTest {
 
     private static TaskRecord pending(int maxAttempts) {
         return TaskRecord.submitted(
-                "id", "mail", "()void", "[]", NOW, "n1", null, Duration.ZERO, Duration.ofMinutes(1), maxAttempts);
+                "id", "mail", "[]", NOW, "n1", null, Duration.ZERO, Duration.ofMinutes(1), maxAttempts);
     }
 
     private static TaskRecord running(int maxAttempts) {
@@ -52,7 +52,7 @@ class TaskRecordTest {
         records.put(TaskState.CANCELLED, Transitions.cancel(pending(2), NOW));
         records.put(
                 TaskState.PARKED,
-                Transitions.park(pending(2).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN), NOW, "unreadable"));
+                Transitions.markLost(pending(2).claimedBy(LEASE, NOW, 0, NodeLoss.RERUN), NOW, "Lost.", 1));
         return records;
     }
 
@@ -76,7 +76,7 @@ class TaskRecordTest {
         steps.put("cancelled", task -> Transitions.markCancelled(task, NOW));
         steps.put("cancel", task -> Transitions.cancel(task, NOW));
         steps.put("expired", task -> Transitions.markExpired(task, NOW));
-        steps.put("parked", task -> Transitions.park(task, NOW, "unreadable"));
+        steps.put("parked", task -> Transitions.markLost(task, NOW, "Lost.", 1));
         steps.put("retried", task -> Transitions.retry(task, NOW));
         steps.put("reported", task -> Transitions.withProgress(task, "half"));
         Map<String, Map<TaskState, TaskState>> allowed = Map.ofEntries(
@@ -264,8 +264,8 @@ class TaskRecordTest {
     @Test
     void timesAreOfMilliseconds() {
         Instant precise = Instant.parse("2026-01-01T00:00:00.123456789Z");
-        TaskRecord task = TaskRecord.submitted(
-                "id", "mail", "()void", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
+        TaskRecord task =
+                TaskRecord.submitted("id", "mail", "[]", precise, "n1", null, Duration.ZERO, Duration.ofNanos(1), 1);
         assertThat(List.of(task.submittedAt(), task.dueAt(), task.expiresAt())).containsOnly(NOW);
         TaskRecord ended = Transitions.markSucceeded(task.claimedBy(LEASE, precise, 0, NodeLoss.RERUN), precise, "1");
         assertThat(ended.endedAt()).isEqualTo(NOW);

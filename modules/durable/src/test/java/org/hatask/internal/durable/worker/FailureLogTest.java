@@ -25,7 +25,7 @@ class FailureLogTest {
             chain = new WithoutTrace(chain);
         }
         Instant now = Instant.parse("2026-01-01T00:00:00Z");
-        TaskRecord running = TaskRecord.submitted("t1", "mail", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)
+        TaskRecord running = TaskRecord.submitted("t1", "mail", "[]", now, "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
         TaskRecord failed =
                 Transitions.markFailed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
@@ -10,6 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
@@ -67,10 +70,11 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /** The columns that an update may write. */
     static final List<Column> UPDATED_COLUMNS = List.of(
-            text("signature", TaskRecord::signature),
             text("state", task -> task.state().name()),
             number("claim_no", TaskRecord::claimNo),
             time("due_at", TaskRecord::dueAt),
+            text("unreadable_on", Column::unreadableOn),
+            number("unreadable_group", Column::unreadableGroup),
             number("priority", task -> (long) task.flow().priority()),
             time("expires_at", TaskRecord::expiresAt),
             text("on_failure", TaskRecord::onFailure),
@@ -101,7 +105,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
 
     /** The columns of the history table, which holds finished tasks and so needs neither a position nor a worker. */
     static final List<Column> IN_HISTORY = ALL.stream()
-            .filter(column -> !List.of(POSITION, "worker_id", "running_attempt").contains(column.name))
+            .filter(column -> !List.of(POSITION, "unreadable_group", "worker_id", "running_attempt")
+                    .contains(column.name))
             .toList();
 
     /** The columns that hold the application's data. */
@@ -114,7 +119,6 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     static final List<Column> AUTHENTICATED = Stream.of(
                     "id",
                     "task",
-                    "signature",
                     "submitted_at",
                     "submitted_by",
                     "idempotency_key",
@@ -178,6 +182,19 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
         List<TaskAttempt> running = task.attempts()
                 .subList(task.endedAttempts().size(), task.attempts().size());
         return running.isEmpty() ? null : TaskJson.writeAttempts(running);
+    }
+
+    private static @Nullable String unreadableOn(TaskRecord task) {
+        return task.unreadableOn().isEmpty() ? null : String.join(",", new TreeSet<>(task.unreadableOn()));
+    }
+
+    /** Returns a hash, because the list of incarnations may be too long for an index. */
+    private static @Nullable Long unreadableGroup(TaskRecord task) {
+        if (task.unreadableOn().isEmpty()) {
+            return null;
+        }
+        byte[] group = (unreadableOn(task) + " " + task.task()).getBytes(StandardCharsets.UTF_8);
+        return UUID.nameUUIDFromBytes(group).getMostSignificantBits() & TaskRows.MAX_COUNTER;
     }
 
     private static Column time(String name, Function<TaskRecord, @Nullable Object> value) {

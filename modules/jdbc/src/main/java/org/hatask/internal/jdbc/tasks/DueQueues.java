@@ -8,7 +8,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.jdbc.Database;
@@ -76,9 +75,7 @@ final class DueQueues {
         Map<TaskQueue, Instant> due = new HashMap<>();
         for (Head head : heads(session, request.tasks().keySet())) {
             if (head.due()) {
-                String signature =
-                        Objects.requireNonNull(request.tasks().get(head.task())).signature();
-                due.put(new TaskQueue(head.task(), signature, head.priority(), head.keyed()), head.dueAt());
+                due.put(new TaskQueue(head.task(), head.priority(), head.keyed()), head.dueAt());
             }
         }
         if (!due.isEmpty()) {

@@ -27,9 +27,9 @@ import org.hatask.internal.jdbc.SqlTimes;
  * The locks last only as long as the statements; no row is locked while a task runs. An instance runs once, on one
  * thread.
  *
- * <p>A <em>signature</em> identifies the parameter and return types of a task's method. A {@linkplain TaskQueue queue}
+ * <p>A {@linkplain TaskQueue queue}
  * is one range of the index {@code ready}. A claim reads a limited number of index entries for each of the {@link DueQueues}. Tasks of
- * other names, tasks that are not due and finished tasks cost nothing. Tasks of other signatures are read and skipped.
+ * other names, tasks that are not due and finished tasks cost nothing.
  *
  * <p>The due part of a queue is split into two <em>ranges</em>. The range of the overdue tasks has the highest
  * <em>rank</em>, and the rank of the other range is the priority. A claim reads all windows of a rank before the next
@@ -71,7 +71,7 @@ final class JdbcClaim {
     private static final String RANGE_IN_POSTGRESQL =
             """
             SELECT ctid AS row_id, due_at FROM {tasks}
-            WHERE %s AND due_at BETWEEN w.first_at AND w.last_at AND {filter signature = w.signature}
+            WHERE %s AND due_at BETWEEN w.first_at AND w.last_at
             ORDER BY due_at
             """.formatted(DueQueues.inQueue("w.task", "w.keyed", "w.priority"));
 
@@ -82,8 +82,7 @@ final class JdbcClaim {
      */
     private static final String CLAIM_FROM_HEADS = """
             , ranges AS (
-                SELECT task, (SELECT CAST(:signatures AS text[]))[number] AS signature,
-                       (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, keyed, priority, r.*
+                SELECT task, (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, keyed, priority, r.*
                 FROM heads, array_position(CAST(:tasks AS text[]), task) number, LATERAL (VALUES
                     ({overdueRank}, due_at, LEAST((SELECT CAST(:overdueBefore AS timestamptz)) - INTERVAL '1 millisecond', {now})),
                     (priority, GREATEST((SELECT CAST(:overdueBefore AS timestamptz)), due_at), {now})) r (rank, first_at, last_at)
@@ -105,8 +104,8 @@ final class JdbcClaim {
                         WHERE w.rank = g.rank),
                     -- The ranges that may have more tasks than their first window.
                     filled AS (
-                        SELECT task, signature, left_millis, keyed, priority, rank, first_at, last_at FROM oldest
-                        GROUP BY 1, 2, 3, 4, 5, 6, 7, 8 HAVING COUNT(*) = (SELECT n FROM asked))
+                        SELECT task, left_millis, keyed, priority, rank, first_at, last_at FROM oldest
+                        GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING COUNT(*) = (SELECT n FROM asked))
                     (SELECT * FROM oldest ORDER BY due_at)
                     UNION ALL (SELECT * FROM filled w, LATERAL (
                         SELECT * FROM ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
@@ -116,7 +115,7 @@ final class JdbcClaim {
                 LIMIT (SELECT n FROM asked)))
             RETURNING {columns}, worker_id, running_attempt
             """.replace("{range}", RANGE_IN_POSTGRESQL)
-            .replace("{claimable}", claimable("c.signature", "c.left_millis"))
+            .replace("{claimable}", claimable("c.left_millis"))
             .replace("{overdueRank}", Integer.toString(OVERDUE_RANK))
             .replace("{skipped}", Integer.toString(MAX_SKIPPED))
             .replace("{maxClaimNo}", Long.toString(TaskRows.MAX_COUNTER));
@@ -135,9 +134,9 @@ final class JdbcClaim {
     private static final String WINDOW = """
             (SELECT # AS range_number, id, claim_no, due_at, CASE WHEN {claimable} THEN 1 ELSE 0 END AS claimable
              FROM {tasks} t {byDueTime}
-             WHERE {inQueue} AND due_at BETWEEN :first# AND :last# AND due_at <= {now} AND signature = :signature#
+             WHERE {inQueue} AND due_at BETWEEN :first# AND :last# AND due_at <= {now}
              {order} {direction} LIMIT :size)
-            """.replace("{claimable}", claimable(":signature#", ":leftToOthers#"))
+            """.replace("{claimable}", claimable(":leftToOthers#"))
             .replace("{inQueue}", DueQueues.inQueue(":task#", ":keyed#", ":priority#"))
             .replace("{order}", DueQueues.BY_DUE_TIME);
 
@@ -153,7 +152,7 @@ final class JdbcClaim {
      */
     private static final String LOCK_UNCHANGED = """
             SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
-            WHERE id IN (:ids) AND CONCAT(id, '/', claim_no, '/', signature) IN (:candidates)
+            WHERE id IN (:ids) AND CONCAT(id, '/', claim_no) IN (:candidates)
               AND {filter {waiting} AND due_at <= {now} AND NOT {outdated}}
               AND {workerIsActive}
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
@@ -182,14 +181,16 @@ final class JdbcClaim {
      * Returns the SQL condition for a task {@code t} that this node may claim. If this node ran the last attempt, the retry is
      * reserved for other nodes for some time.
      */
-    static String claimable(String signature, String leftToOthersMillis) {
+    static String claimable(String leftToOthersMillis) {
         return """
-                {waiting} AND due_at <= {now} AND NOT {outdated} AND {decryptable} AND signature = %s
+                {waiting} AND due_at <= {now} AND NOT {outdated} AND {decryptable}
+                AND (unreadable_on IS NULL OR 0 = POSITION(
+                     (SELECT i.incarnation FROM {workers} i WHERE i.cluster = {cluster} AND i.id = :worker) IN unreadable_on))
                 AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowPlus 0 - %s})
                 AND node_deaths <= :maxNodeDeaths
                 AND (predecessor IS NULL
                      OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
-                """.formatted(signature, leftToOthersMillis);
+                """.formatted(leftToOthersMillis);
     }
 
     static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
@@ -211,9 +212,6 @@ final class JdbcClaim {
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
         Map<String, Object> parameters = new HashMap<>();
         parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
-        parameters.put(
-                "signatures",
-                tasks.stream().map(ClaimRequest.Claimable::signature).toArray(String[]::new));
         parameters.putAll(Map.of(
                 "leftToOthers",
                 tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new),
@@ -314,12 +312,13 @@ final class JdbcClaim {
                 request.maxNodeDeaths(),
                 "node",
                 request.holder().nodeId(),
+                "worker",
+                request.holder().worker(),
                 "size",
                 window.size(request.atMost())));
         for (int i = 0; i < from.size(); i++) {
             TaskQueue queue = from.get(i).queue();
             parameters.put("task" + i, queue.task());
-            parameters.put("signature" + i, queue.signature());
             parameters.put("keyed" + i, queue.keyed());
             parameters.put("priority" + i, queue.priority());
             parameters.put("first" + i, from.get(i).firstAt());
@@ -348,10 +347,8 @@ final class JdbcClaim {
             int to = Math.min(candidates.size(), from + Math.min(size, SqlSession.MAX_LIST));
             List<ClaimCandidate> part = candidates.subList(from, to);
             List<String> ids = part.stream().map(ClaimCandidate::id).toList();
-            List<String> asRead = part.stream()
-                    .map(task -> task.id() + "/" + task.claimNo() + "/"
-                            + task.range().queue().signature())
-                    .toList();
+            List<String> asRead =
+                    part.stream().map(task -> task.id() + "/" + task.claimNo()).toList();
             String worker = request.holder().worker();
             locked.select(
                     LOCK_UNCHANGED,

@@ -31,6 +31,7 @@ import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.durable.worker.ScanBudget;
@@ -557,6 +558,16 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     @Override
     public List<WaitingTasks> waiting() {
         return queries.waiting();
+    }
+
+    @Override
+    public List<UnreadableGroup> unreadableGroups() {
+        return queries.unreadableGroups();
+    }
+
+    @Override
+    public List<String> unreadable(UnreadableGroup group, int atMost) {
+        return queries.unreadable(group, atMost);
     }
 
     @Override

@@ -132,7 +132,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
         } catch (IllegalArgumentException e) {
             throw new TaskStoreException(
                     "The checkpoint of task " + task + " cannot be read: " + e.getMessage()
-                            + ". Add its key to ha.security.accepted-keys, or delete its row in the table of checkpoints, and retry the task.",
+                            + ". Add its key to ha.security.accepted-keys, and retry the task, or restart the task without its checkpoint.",
                     e);
         }
     }
@@ -142,6 +142,19 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
         return connections
                 .queryOne(SELECT_CHECKPOINT, Map.of("id", taskId), row -> true)
                 .isPresent();
+    }
+
+    @Override
+    public void deleteCheckpoint(String taskId) {
+        connections.runInTransaction(session -> {
+            List<String> ids = new TaskRows(session, connections.encryptedColumns())
+                    .select(TaskUpdates.LOCK, Map.of("ids", List.of(taskId))).tasks().stream()
+                            .filter(TaskRecord::allowsRetry)
+                            .map(TaskRecord::id)
+                            .toList();
+            delete(session, ids);
+            return ids;
+        });
     }
 
     @Override

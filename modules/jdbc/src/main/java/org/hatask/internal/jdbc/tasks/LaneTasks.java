@@ -32,10 +32,9 @@ final class LaneTasks {
             ORDER BY {h2 cluster, state,} task {limit 2147483647}
             """;
 
-    private static final String COLUMNS =
-            """
+    private static final String COLUMNS = """
             id, %s, due_at, place, predecessor, state, CASE WHEN %s THEN 1 ELSE 0 END AS claimable FROM {tasks} t
-            """.formatted(LaneTable.ID, JdbcClaim.claimable(":signature#", ":leftToOthers#"));
+            """.formatted(LaneTable.ID, JdbcClaim.claimable(":leftToOthers#"));
 
     /** Selects the waiting tasks of a lane with a key, by due time and position. */
     static final String IN_LANE = """
@@ -48,7 +47,7 @@ final class LaneTasks {
     private static final String FIRST_WITHOUT_KEY =
             """
             ({first :size SELECT # AS slot, %s {index ready}
-              WHERE %s AND {filter signature = :signature#} %s})
+              WHERE %s %s})
             """.formatted(COLUMNS, DueQueues.inQueue(":task#", "FALSE", ":priority#"), DueQueues.BY_DUE_TIME);
 
     private static final String HEAD = """
@@ -211,7 +210,6 @@ final class LaneTasks {
     private Map<String, Object> parameters(String task, Map<String, ?> others) {
         ClaimRequest.Claimable wanted = Objects.requireNonNull(request.tasks().get(task));
         Map<String, Object> parameters = new HashMap<>(others);
-        parameters.put("signature", wanted.signature());
         parameters.put("leftToOthers", JdbcClaim.leftToOthersMillis(request, wanted));
         return parameters;
     }

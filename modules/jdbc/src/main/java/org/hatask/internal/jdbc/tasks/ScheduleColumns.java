@@ -51,7 +51,6 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
             time("due_at", Schedule::dueAt),
             text("run_id", row -> row.run() == null ? null : row.run().id()),
             text("run_kind", row -> row.run() == null ? null : row.run().kind().name()),
-            text("signature", row -> row.template().signature()),
             number("max_attempts", row -> row.template().maxAttempts()),
             number("priority", row -> row.template().priority()),
             text("on_failure", row -> row.template().onFailure()),
@@ -155,7 +154,6 @@ record ScheduleColumns(EncryptedColumns encryption, Database database) {
                 declared == null ? null : List.of(declared),
                 Misfire.valueOf(row.getString("misfire")),
                 new RunTemplate(
-                        row.getString("signature"),
                         whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "",
                         whole ? encryption.open(location, "task_key", row) : null,
                         row.getInt("max_attempts"),

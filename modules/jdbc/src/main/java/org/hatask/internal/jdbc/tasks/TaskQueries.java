@@ -22,6 +22,7 @@ import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskQuery.Position;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.text.OneLine;
@@ -88,13 +89,18 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final String DUE = "AND due_at <= {now}";
 
     /** Selects the numbers of waiting tasks and of due tasks in a queue. */
-    private static final String QUEUE_LENGTH =
-            "SELECT signature, COUNT(*), COUNT(CASE WHEN due_at <= {now} THEN 1 END) FROM "
-                    + START_OF_QUEUE.formatted("signature, due_at", "{due}") + " GROUP BY signature";
+    private static final String QUEUE_LENGTH = "SELECT COUNT(*), COUNT(CASE WHEN due_at <= {now} THEN 1 END) FROM "
+            + START_OF_QUEUE.formatted("due_at", "{due}") + " HAVING COUNT(*) > 0";
 
     private static final String OLDEST_DUE = "SELECT MIN(due_at) AS oldest, {now} AS clock FROM "
             + START_OF_QUEUE.formatted("due_at, {outdated} AS outdated", DUE)
             + " WHERE NOT outdated HAVING COUNT(*) > 0";
+
+    private static final String UNREADABLE = """
+            {first :atMost SELECT id, task, unreadable_on, unreadable_group FROM {tasks} {index unreadable}
+            WHERE cluster = {cluster} AND unreadable_group BETWEEN :first AND :last AND {filter {waiting} AND {decryptable}}
+            ORDER BY {h2 cluster,} unreadable_group, due_at, submitted_at}
+            """;
 
     private static final String KEY_OWNER =
             "SELECT id FROM {keys} WHERE cluster = {cluster} AND task = :task AND idempotency_key = :key";
@@ -202,10 +208,34 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 parts.addAll(connections.query(
                         QUEUE_LENGTH.replace("{due}", count < TaskCounts.CAP ? "" : DUE),
                         parameters(queue, TaskCounts.CAP - due),
-                        row -> new WaitingTasks(queue.task(), row.getString(1), row.getLong(2), row.getLong(3))));
+                        row -> new WaitingTasks(queue.task(), row.getLong(1), row.getLong(2))));
             }
         }
         return WaitingTasks.sum(byName.values().stream().flatMap(List::stream));
+    }
+
+    List<UnreadableGroup> unreadableGroups() {
+        return Stream.iterate(
+                        groupFrom(0),
+                        Optional::isPresent,
+                        last -> groupFrom(last.orElseThrow().id() + 1))
+                .map(Optional::orElseThrow)
+                .toList();
+    }
+
+    private Optional<UnreadableGroup> groupFrom(long first) {
+        return connections.queryOne(
+                UNREADABLE,
+                Map.of("first", first, "last", TaskRows.MAX_COUNTER, "atMost", 1),
+                row -> new UnreadableGroup(
+                        row.getLong("unreadable_group"), row.getString("task"), TaskRows.unreadableOn(row)));
+    }
+
+    List<String> unreadable(UnreadableGroup group, int atMost) {
+        return connections.query(
+                UNREADABLE,
+                Map.of("first", group.id(), "last", group.id(), "atMost", atMost),
+                row -> row.getString("id"));
     }
 
     private List<DueQueues.Head> queues(List<String> names) {

@@ -22,6 +22,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 /**
  * Runs task queries, and collects their rows as readable tasks or as corrupt rows. One corrupt row thus does not fail a
@@ -162,7 +163,6 @@ final class TaskRows {
         return new TaskRecord(
                 row.getString("id"),
                 row.getString("task"),
-                row.getString("signature"),
                 Objects.requireNonNullElse(open(row, boundTo, "arguments", withPayloads), ""),
                 state,
                 SqlTimes.require(row, "submitted_at"),
@@ -191,7 +191,12 @@ final class TaskRows {
                         row.getBoolean("ordered"),
                         row.getString("predecessor")),
                 row.getString("on_failure"),
-                row.getString("failure_of"));
+                row.getString("failure_of"),
+                unreadableOn(row));
+    }
+
+    static Set<String> unreadableOn(ResultSet row) throws SQLException {
+        return StringUtils.commaDelimitedListToSet(row.getString("unreadable_on"));
     }
 
     private @Nullable String open(ResultSet row, String boundTo, String column, boolean whole) throws SQLException {

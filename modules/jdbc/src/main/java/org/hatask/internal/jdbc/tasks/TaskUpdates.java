@@ -34,7 +34,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final String CLAIM = update(CLAIM_COLUMNS);
 
-    private static final String LOCK = """
+    static final String LOCK = """
             SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster} ORDER BY id FOR UPDATE
             """;

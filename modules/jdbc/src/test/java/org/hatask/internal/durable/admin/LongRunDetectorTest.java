@@ -45,7 +45,7 @@ class LongRunDetectorTest {
             run -> run.id().equals("monthly") ? List.of(Duration.ofSeconds(20)) : List.of());
 
     private void submitAndStart(String task, String id) {
-        store.submit(List.of(TaskRecord.submitted(id, task, "()void", "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        store.submit(List.of(TaskRecord.submitted(id, task, "[]", now, "n1", null, Duration.ZERO, null, 1)));
         start(id);
     }
 

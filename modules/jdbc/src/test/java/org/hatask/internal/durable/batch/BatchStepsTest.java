@@ -59,7 +59,6 @@ class BatchStepsTest {
         return TaskRecord.submitted(
                 id,
                 "part",
-                "()",
                 "[]",
                 Instant.ofEpochSecond(1000),
                 "n1",

@@ -80,16 +80,7 @@ class FailureHandlersTest {
 
     private TaskRecord submit(FailureHandlers node, String arguments) {
         TaskRecord task = TaskRecord.submitted(
-                "d" + lastId.incrementAndGet(),
-                "mail",
-                "(java.lang.String)void",
-                arguments,
-                NOW,
-                "n1",
-                null,
-                Duration.ZERO,
-                null,
-                2);
+                "d" + lastId.incrementAndGet(), "mail", arguments, NOW, "n1", null, Duration.ZERO, null, 2);
         String handler = node.registry()
                 .find("mail")
                 .map(mail -> OnFailure.describe(node.registry(), mail, false))
@@ -210,29 +201,15 @@ class FailureHandlersTest {
     }
 
     @Test
-    void theHandlerOfATaskWithUnreadableArgumentsCanStart() {
-        change(withHandler, start(submit(withHandler, "[{")), running -> Transitions.park(running, NOW, "unreadable"));
+    void aHandlerDoesNotStartWithoutTheArguments() {
+        fail(withHandler, submit(withHandler, "[{"));
 
-        assertThat(refunds())
-                .containsExactly(new FailedTask(
-                        "d1",
-                        "mail",
-                        null,
-                        null,
-                        FailedTask.Reason.UNRUNNABLE,
-                        "unreadable",
-                        null,
-                        0,
-                        null,
-                        null,
-                        null,
-                        NOW));
+        assertThatExceptionOfType(CodecException.class).isThrownBy(this::refunds);
     }
 
     @Test
     void theFailedRunOfAScheduleIsReportedWithItsPlannedTime() {
-        TaskRecord run = TaskRecord.submitted(
-                        "s", "mail", "(java.lang.String)void", "[\"ann\"]", NOW, "n1", null, Duration.ZERO, null, 1)
+        TaskRecord run = TaskRecord.submitted("s", "mail", "[\"ann\"]", NOW, "n1", null, Duration.ZERO, null, 1)
                 .withSchedule(new ScheduledRun("", NOW.minusSeconds(7200)));
 
         fail(withHandler, store.submit(List.of(run)).get(0));

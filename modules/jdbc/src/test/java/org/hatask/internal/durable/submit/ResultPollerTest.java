@@ -27,8 +27,8 @@ class ResultPollerTest {
     private final ResultPoller watch = new ResultPoller(store, callbacks::add, nanos::get);
 
     private TaskRecord submit(String id) {
-        return store.submit(List.of(TaskRecord.submitted(
-                        id, "task", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)))
+        return store.submit(List.of(
+                        TaskRecord.submitted(id, "task", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)))
                 .get(0);
     }
 

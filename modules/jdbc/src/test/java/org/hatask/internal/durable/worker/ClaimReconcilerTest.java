@@ -31,8 +31,7 @@ class ClaimReconcilerTest {
     @Test
     void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
         TaskStore store = stores.open();
-        TaskRecord running = TaskRecord.submitted(
-                        "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+        TaskRecord running = TaskRecord.submitted("d1", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
         store.submit(List.of(running));
         WorkerLease lease = mock();
@@ -52,8 +51,7 @@ class ClaimReconcilerTest {
     @Test
     void aNodeThatWakesUpChangesARunningTaskOnlyToKeepItFromBeingParked() {
         TaskStore store = stores.open();
-        TaskRecord frozen = TaskRecord.submitted(
-                        "d1", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+        TaskRecord frozen = TaskRecord.submitted("d1", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
         store.submit(List.of(frozen));
         UnaryOperator<TaskRecord> takeOver = task -> Transitions.markLost(task, store.now(), "Lost.", 3)

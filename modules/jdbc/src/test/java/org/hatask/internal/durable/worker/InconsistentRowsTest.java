@@ -34,9 +34,8 @@ class InconsistentRowsTest {
             })
     void anInconsistentRowOfARunningTaskIsQuarantined(String change) {
         TaskStore store = stores.open();
-        store.submit(List.of(
-                TaskRecord.submitted("t", "mail", "()void", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
-                        .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN)));
+        store.submit(List.of(TaskRecord.submitted("t", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN)));
         assertThat(store.find(List.of("t"))).hasSize(1);
 
         stores.jdbc().update("UPDATE ha_task SET " + change);

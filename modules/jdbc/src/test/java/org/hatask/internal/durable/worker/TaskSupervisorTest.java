@@ -92,8 +92,8 @@ class TaskSupervisorTest {
 
     private TaskRecord running(String id, int maxAttempts, NodeLoss onNodeLoss) {
         store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
-        store.submit(List.of(TaskRecord.submitted(
-                id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
+        store.submit(List.of(
+                TaskRecord.submitted(id, "task", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
         return change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
     }
 
@@ -217,9 +217,8 @@ class TaskSupervisorTest {
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
 
             String id = onNodeLoss.name();
-            store.submit(List.of(
-                    TaskRecord.submitted(id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1)
-                            .withSchedule(new ScheduledRun(id, store.now()))));
+            store.submit(List.of(TaskRecord.submitted(id, "task", "[]", store.now(), "a", null, Duration.ZERO, null, 1)
+                    .withSchedule(new ScheduledRun(id, store.now()))));
             change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
         }
     }
@@ -305,7 +304,7 @@ class TaskSupervisorTest {
             running(id, 1);
         }
         store.submit(List.of(TaskRecord.submitted(
-                "old", "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
+                "old", "task", "[]", store.now(), "a", null, Duration.ZERO, Duration.ofMillis(1), 1)));
         clock.ahead = Duration.ofMillis(10);
         Connection lock = stores.lock("t2");
         TaskSupervisor other = new TaskSupervisor(
@@ -371,8 +370,7 @@ class TaskSupervisorTest {
     /** Stores tasks that finished the given time ago. */
     private void end(Duration before, List<String> ids) {
         store.submit(ids.stream()
-                .map(id -> TaskRecord.submitted(
-                        id, "task", "()void", "[]", store.now(), "a", null, Duration.ZERO, null, 1))
+                .map(id -> TaskRecord.submitted(id, "task", "[]", store.now(), "a", null, Duration.ZERO, null, 1))
                 .toList());
         TestWrites.writeAll(
                 store,

@@ -61,7 +61,7 @@ abstract class BatchConformanceTest {
     }
 
     static TaskRecord child(String batch, int index, TaskState state, Instant now) {
-        return TaskRecord.submitted(batch + index, "part", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)
+        return TaskRecord.submitted(batch + index, "part", "[]", now, "n1", null, Duration.ZERO, null, 1)
                 .edit(draft -> {
                     draft.state = state;
                     draft.batch = new BatchMember(batch, index, false);
@@ -220,7 +220,7 @@ abstract class BatchConformanceTest {
 
     @Test
     void retentionKeepsAParentUntilItsBatchWasChecked() {
-        tasks.submit(List.of(TaskRecord.submitted("b", "parent", "()", "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        tasks.submit(List.of(TaskRecord.submitted("b", "parent", "[]", now, "n1", null, Duration.ZERO, null, 1)));
         cancel("b", "b");
         assertThat(tasks.prune(now.plusSeconds(60), 9)).isZero();
 

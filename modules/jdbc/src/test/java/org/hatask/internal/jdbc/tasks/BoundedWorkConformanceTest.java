@@ -2,7 +2,6 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.durable.BuiltInStoreConformanceTest.ALL;
-import static org.hatask.internal.durable.BuiltInStoreConformanceTest.SIGNATURE;
 import static org.hatask.internal.durable.BuiltInStoreConformanceTest.request;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -30,6 +29,7 @@ import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.Sealer;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -123,6 +123,18 @@ abstract class BoundedWorkConformanceTest {
             analyze();
         }
         insert("ha_task", "other", BACKLOG, "PENDING", Map.of("task", "'other'"));
+        insert(
+                "ha_task",
+                "unreadable",
+                BACKLOG,
+                "PENDING",
+                Map.of(
+                        "due_at",
+                        "" + StoredTimes.NEVER.toEpochMilli(),
+                        "unreadable_on",
+                        "'i1'",
+                        "unreadable_group",
+                        "MOD(n, 2)"));
         insert("ha_task", "paused", BACKLOG, "PENDING", Map.of("task", "'bill'"));
         insert(
                 "ha_task",
@@ -163,6 +175,9 @@ abstract class BoundedWorkConformanceTest {
 
         measureClaims();
         measureQueries();
+        measure("unreadable tasks", 200, store -> assertThat(store.unreadableGroups())
+                .hasSize(2)
+                .allMatch(group -> store.unreadable(group, 20).size() == 20));
         measure("takeover", 100, store -> assertThat(store.abandoned(200)).isEmpty());
         measure("claimed tasks", 100, store -> assertThat(store.heldBy("w.2")).hasSize(10));
         measure("expiry", 500, store -> assertThat(store.outdated(8)).hasSize(8));
@@ -185,7 +200,7 @@ abstract class BoundedWorkConformanceTest {
         measure("preparation", 1000, store -> {
             store.register("w.1", "n1", "i1", Duration.ofHours(1));
             store.submit(List.of(ordered(store, "halted"), ordered(store, "halted")));
-            TestWrites.write(store, Transitions.park(claimOrdered(store).get(0), store.now(), "unreadable"));
+            TestWrites.write(store, Transitions.markLost(claimOrdered(store).get(0), store.now(), "Lost.", 1));
             assertThat(claimOrdered(store)).isEmpty();
         });
         if (statistics == Statistics.WHILE_SMALL) {
@@ -319,16 +334,7 @@ abstract class BoundedWorkConformanceTest {
 
     private static TaskRecord ordered(TaskStore store, String key) {
         return TaskRecord.submitted(
-                        UUID.randomUUID().toString(),
-                        "mail",
-                        SIGNATURE,
-                        "[]",
-                        store.now(),
-                        "n1",
-                        null,
-                        Duration.ZERO,
-                        null,
-                        1)
+                        UUID.randomUUID().toString(), "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .withFlow(new TaskFlow(key, 0, true, null));
     }
 
@@ -423,7 +429,6 @@ abstract class BoundedWorkConformanceTest {
         Map<String, String> columns = new HashMap<>(Map.of(
                 "id", "CONCAT('" + prefix + "', n)",
                 "task", "'mail'",
-                "signature", "'" + SIGNATURE + "'",
                 "state", "'" + state + "'",
                 "submitted_at", "n",
                 "submitted_by", "'n1'",

@@ -93,6 +93,6 @@ class DocumentedQueriesTest {
     }
 
     private static TaskRecord task(String name, Instant dueAt) {
-        return TaskRecord.submitted(name, name, "()void", "[]", dueAt, "n1", null, Duration.ZERO, null, 3);
+        return TaskRecord.submitted(name, name, "[]", dueAt, "n1", null, Duration.ZERO, null, 3);
     }
 }

@@ -159,8 +159,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(TestWrites.writeAll(to, changed)).containsOnly(true);
         to.runMaintenance();
         List<TaskRecord> all = new ArrayList<>(to.submit(Stream.of("s1", "s2")
-                .map(id -> TaskRecord.submitted(
-                                id, "bill", SIGNATURE, ARGUMENTS, now, "n1", id, Duration.ofDays(30), null, 1)
+                .map(id -> TaskRecord.submitted(id, "bill", ARGUMENTS, now, "n1", id, Duration.ofDays(30), null, 1)
                         .withSchedule(new ScheduledRun(id, now)))
                 .toList()));
         all.addAll(to.submit(List.of(
@@ -474,7 +473,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         rotated.register("w.1", "n1", "i1", LEASE);
         ClaimRequest inOrder = new ClaimRequest(
                 new Lease("w.1", "n1"),
-                Map.of("mail", new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN, true)),
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true)),
                 Duration.ZERO,
                 10,
                 false,

@@ -10,7 +10,6 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.LEASE;
-import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.SIGNATURE;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.task;
 
 import java.time.Duration;
@@ -44,6 +43,7 @@ import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -376,9 +376,8 @@ public abstract class FlowControlConformanceTest {
     // The conditions of every claim
 
     @Test
-    void pausedNamesOtherSignaturesAndUnknownWorkersGetNothing() {
+    void pausedNamesAndUnknownWorkersGetNothing() {
         TaskRecord task = submit(1, "mail", "a", 0).get(0);
-        store.submit(List.of(keyed(task("mail").signature("(int)void"), "a", 0)));
         assertThat(store.claim(request("w.2", MAIL_AND_BILL, 10))).isEmpty();
         store.pause("mail");
         assertThat(claim(10)).isEmpty();
@@ -386,6 +385,16 @@ public abstract class FlowControlConformanceTest {
         store.resume("mail");
 
         claimOnly(task);
+    }
+
+    @Test
+    void unreadableTasksDoNotHideTheirLane() {
+        List<String> ids = submit(JdbcClaim.MAX_SKIPPED + 50, "mail", "a", 0).stream()
+                .map(TaskRecord::id)
+                .toList();
+        store.change(ids, task -> Transitions.setAside(task, "i1", "unreadable"));
+
+        claimOnly(submit(1, "mail", "a", 0).get(0));
     }
 
     @Test
@@ -410,7 +419,7 @@ public abstract class FlowControlConformanceTest {
         TaskRecord task = submit(1, "mail", "a", 0).get(0);
         change(failed(claimOnly(task), store.now(), THREW, Duration.ZERO));
         Map<String, ClaimRequest.Claimable> wanted =
-                Map.of("mail", new ClaimRequest.Claimable(SIGNATURE, 0, Set.of("n3"), NodeLoss.RERUN, true));
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true));
 
         assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, LEASE, 1, false)))
                 .isEmpty();
@@ -651,7 +660,7 @@ public abstract class FlowControlConformanceTest {
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>();
         for (String name : names) {
             boolean keyed = MAIL_AND_BILL.contains(name);
-            wanted.put(name, new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN, keyed));
+            wanted.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, keyed));
         }
         return new ClaimRequest(
                 new Lease(worker, "n1"),

@@ -107,8 +107,7 @@ class GroupCommitTest {
 
     /** Submits on a new thread, and returns when that thread waits. */
     private Future<TaskRecord> submit(String id) {
-        TaskRecord task =
-                TaskRecord.submitted(id, "task", "()", "[]", Instant.EPOCH, "n1", null, Duration.ZERO, null, 1);
+        TaskRecord task = TaskRecord.submitted(id, "task", "[]", Instant.EPOCH, "n1", null, Duration.ZERO, null, 1);
         FutureTask<TaskRecord> kept = new FutureTask<>(() -> commit.submit(task));
         Thread thread = new Thread(kept);
         submitters.add(thread);

@@ -49,7 +49,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Tests flow control with the application's transactions, the lock, and rows that were changed by hand. */
 abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest {
 
-    private static final String SIGNATURE = "()void";
     private static final TaskLimit ORDERED = new TaskLimit("mail", Set.of("mail"), 0, null, false, true);
 
     private static final String LOCK = "SELECT name FROM ha_control WHERE cluster = 'shop' AND name = ? FOR UPDATE";
@@ -336,7 +335,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         Instant now = store.now();
         store.submit(IntStream.range(0, 1500)
                 .mapToObj(i -> TaskRecord.submitted(
-                                UUID.randomUUID().toString(), name, SIGNATURE, "[]", now, "n1", null, delay, null, 1)
+                                UUID.randomUUID().toString(), name, "[]", now, "n1", null, delay, null, 1)
                         .withFlow(new TaskFlow("burst" + i, 0, false, null)))
                 .toList());
     }
@@ -363,7 +362,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     private String submit(String name, String key, int priority) {
         TaskRecord task = TaskRecord.submitted(
-                UUID.randomUUID().toString(), name, SIGNATURE, "[]", store.now(), "n1", null, Duration.ZERO, null, 1);
+                UUID.randomUUID().toString(), name, "[]", store.now(), "n1", null, Duration.ZERO, null, 1);
         return store.submit(List.of(task.withFlow(new TaskFlow(key, priority, key != null, null))))
                 .get(0)
                 .id();
@@ -374,7 +373,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     private static ClaimRequest request(TaskLimit... limits) {
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(SIGNATURE, 0, Set.of(), NodeLoss.RERUN);
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN);
         return new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of("mail", wanted, "bill", wanted, "plain", wanted),

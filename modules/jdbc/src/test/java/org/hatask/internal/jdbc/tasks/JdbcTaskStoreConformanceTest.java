@@ -236,7 +236,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void noTextColumnForgesALogLine(CapturedOutput output) {
         String forged = "x\r\nFORGED\u2028FORGED\u0085FORGED\u001b[2J";
         List<String> ids = new ArrayList<>();
-        for (String column : List.of("id", "task", "signature", "attempts", "submitted_by", "progress", "cluster")) {
+        for (String column :
+                List.of("id", "task", "unreadable_on", "attempts", "submitted_by", "progress", "cluster")) {
             TaskRecord task = submit(task("mail").build(newest));
             jdbc.update(
                     "UPDATE ha_task SET " + column + " = ? WHERE id = ?",
@@ -699,21 +700,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 .isTrue();
         assertThat(find(running.id()).progress()).isEqualTo("half way");
         assertThat(newest.find(List.of("\0"))).isEmpty();
-    }
-
-    @Test
-    void aTaskIsClaimedBetweenManyTasksOfAnotherSignature() {
-        register("w.1");
-        Instant start = newest.now().minusSeconds(60);
-        List<TaskRecord> tasks = newest.submit(IntStream.range(0, JdbcClaim.MAX_SKIPPED + 20)
-                .mapToObj(i -> task("mail").at(start.plusMillis(i)).build(newest))
-                .toList());
-        String own = id(tasks, JdbcClaim.MAX_SKIPPED + 10);
-        jdbc.update("UPDATE ha_task SET signature = '(int)void' WHERE id <> ?", own);
-
-        assertThat(newest.claim(request("w.1", ALL, 1)))
-                .extracting(TaskRecord::id)
-                .containsExactly(own);
     }
 
     // History

@@ -298,11 +298,11 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             assertThat(newest.checkCleanup()).isNull();
             // A session publishes its counters at the latest when it ends.
             new JdbcTemplate(dataSource()).execute("""
-                    INSERT INTO ha_task (cluster, id, task, signature, state, submitted_at, submitted_by, due_at, max_attempts,
+                    INSERT INTO ha_task (cluster, id, task, state, submitted_at, submitted_by, due_at, max_attempts,
                                          attempts_before, node_deaths, cancel_requested, arguments, attempts)
-                    SELECT 'shop', n, 'mail', '%s', 'PENDING', now(), 'n1', to_timestamp(n), 1, 0, 0, FALSE, '[]', '[]' FROM generate_series(1, %d) n;
+                    SELECT 'shop', n, 'mail', 'PENDING', now(), 'n1', to_timestamp(n), 1, 0, 0, FALSE, '[]', '[]' FROM generate_series(1, %d) n;
                     DELETE FROM ha_task
-                    """.formatted(WANTED.signature(), dead));
+                    """.formatted(dead));
             try (HikariDataSource own = newPool(dataSource());
                     JdbcTaskStore store = new JdbcTaskStore(own, settings())) {
                 eventually(() -> assertThat(store.checkCleanup())

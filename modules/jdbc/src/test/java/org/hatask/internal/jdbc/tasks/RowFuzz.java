@@ -120,8 +120,7 @@ class RowFuzz {
         jdbc.update("DELETE FROM ha_task");
         jdbc.update("DELETE FROM ha_task_history");
         Instant before = store.now().minusSeconds(1);
-        store.submit(
-                List.of(TaskRecord.submitted("t1", "work", "()", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
+        store.submit(List.of(TaskRecord.submitted("t1", "work", "[1]", before, "n1", null, Duration.ZERO, null, 2)));
         Map<String, Object> column = columns.get(Byte.toUnsignedInt(input[0]) % columns.size());
         try {
             jdbc.update(
@@ -137,7 +136,7 @@ class RowFuzz {
                 .forEach(TaskRecord::view);
         store.find(List.of("t1")).forEach(RowFuzz::decode);
         Map<String, ClaimRequest.Claimable> wanted =
-                Map.of("work", new ClaimRequest.Claimable("()", 0, Set.of(), NodeLoss.RERUN));
+                Map.of("work", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN));
         store.claim(BuiltInStoreConformanceTest.request("w.1", wanted, 1)).forEach(RowFuzz::run);
     }
 
@@ -173,7 +172,7 @@ class RowFuzz {
                         task -> Transitions.release(task, NOW),
                         task -> Transitions.markFailed(task, NOW, FAILURE, Duration.ofSeconds(1)),
                         task -> Transitions.markSucceeded(task, NOW, "1"),
-                        task -> Transitions.park(task, NOW, "unreadable"),
+                        task -> Transitions.setAside(task, "i1", "unreadable"),
                         task -> Transitions.withProgress(task, "half"),
                         task -> Transitions.markCancelled(task, NOW),
                         task -> Transitions.cancel(task, NOW));

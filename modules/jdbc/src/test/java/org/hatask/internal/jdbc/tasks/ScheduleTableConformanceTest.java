@@ -72,7 +72,7 @@ public abstract class ScheduleTableConformanceTest {
                 dueAt,
                 daily,
                 Misfire.SKIP,
-                new RunTemplate("()void", "[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "alert"));
+                new RunTemplate("[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "alert"));
     }
 
     private static Schedule insert(ScheduleStore schedules, Schedule schedule) {
@@ -191,7 +191,6 @@ public abstract class ScheduleTableConformanceTest {
                 store(KEY),
                 "task = 'other'",
                 "on_failure = 'other'",
-                "signature = 'x'",
                 "max_attempts = 9",
                 "runs = 1",
                 "misfire = 'RUN_ALL'",

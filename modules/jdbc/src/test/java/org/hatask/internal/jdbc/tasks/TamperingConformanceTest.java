@@ -53,7 +53,6 @@ abstract class TamperingConformanceTest {
     static List<String> forgeries() {
         return List.of(
                 "task = 'other'",
-                "signature = 'other'",
                 "submitted_by = 'other'",
                 "submitted_at = expires_at",
                 "idempotency_key = 'other'",
@@ -174,7 +173,7 @@ abstract class TamperingConformanceTest {
     private String submit(TaskState state) {
         String id = UUID.randomUUID().toString();
         TaskRecord task = TaskRecord.submitted(
-                        id, "mail", "()void", "[]", store().now(), "n1", id, Duration.ZERO, Duration.ofDays(1), 3)
+                        id, "mail", "[]", store().now(), "n1", id, Duration.ZERO, Duration.ofDays(1), 3)
                 .withFlow(new TaskFlow(id, 0, true, null))
                 .withSchedule(new ScheduledRun(id, store().now()))
                 .withOnFailure("refund")

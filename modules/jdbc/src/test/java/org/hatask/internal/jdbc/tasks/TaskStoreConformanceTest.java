@@ -69,8 +69,8 @@ import org.junit.jupiter.api.Timeout;
 public abstract class TaskStoreConformanceTest {
 
     static final Duration LEASE = Duration.ofSeconds(60);
-    static final String SIGNATURE = "(java.lang.String)void";
-    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(), NodeLoss.RERUN);
+
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN);
     static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     private TaskStore store;
@@ -402,7 +402,7 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord claimed = store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"),
-                        Map.of("mail", new ClaimRequest.Claimable(task.signature(), 0, Set.of(), NodeLoss.RERUN)),
+                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN)),
                         Duration.ZERO,
                         1,
                         false))
@@ -619,11 +619,27 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord mail = submit(task("mail").build(store));
         submit(task("bill").build(store));
-        submit(task("mail").signature("(int)void").build(store));
         assertThat(store.claim(request("w.1", Map.of("mail", WANTED), 10)))
                 .extracting(TaskRecord::id)
                 .containsExactly(mail.id());
         assertThat(store.claim(request("w.1", Map.of(), 10))).isEmpty();
+    }
+
+    @Test
+    void anUnreadableTaskThatReturnsToItsQueueIsClaimedOnlyByAnotherNode() {
+        store.register("w.1", "n1", "old", Duration.ofHours(1));
+        store.register("w.2", "n2", "new", Duration.ofHours(1));
+        TaskRecord task = change(Transitions.setAside(submit(task("mail").build(store)), "old", "unreadable"));
+        assertThat(store.unreadableGroups()).singleElement().satisfies(group -> {
+            assertThat(group.unreadableOn()).containsExactly("old");
+            assertThat(store.unreadable(group, 10)).containsExactly(task.id());
+        });
+
+        change(Transitions.withDueTime(task, task.submittedAt().minusSeconds(60)));
+
+        assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
+        assertThat(store.claim(request("w.2", ALL, 10))).hasSize(1);
+        assertThat(store.unreadableGroups()).isEmpty();
     }
 
     @Test
@@ -796,7 +812,7 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
-    void waitingTasksAreCountedByNameAndSignature() {
+    void waitingTasksAreCountedByName() {
         assertThat(store.waiting()).isEmpty();
         register("w.1");
         store.pause("bill");
@@ -804,19 +820,15 @@ public abstract class TaskStoreConformanceTest {
         submit(task("bill").at(past).build(store));
         submit(task("mail").at(past).build(store));
         submit(task("mail").delay(Duration.ofHours(1)).build(store));
-        submit(task("mail").at(past).signature("(int)void").build(store));
         TaskRecord running = change(submit(task("mail").maxAttempts(2).build(store))
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         change(submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
         change(cancel(submit(task("mail").build(store)), store.now()));
         assertThat(store.waiting())
-                .containsExactlyInAnyOrder(
-                        new WaitingTasks("bill", SIGNATURE, 1, 1),
-                        new WaitingTasks("mail", SIGNATURE, 2, 1),
-                        new WaitingTasks("mail", "(int)void", 1, 1));
+                .containsExactlyInAnyOrder(new WaitingTasks("bill", 1, 1), new WaitingTasks("mail", 2, 1));
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(failed(running, store.now(), why, Duration.ofHours(1)));
-        assertThat(store.waiting()).contains(new WaitingTasks("mail", SIGNATURE, 3, 1));
+        assertThat(store.waiting()).contains(new WaitingTasks("mail", 3, 1));
     }
 
     @Test
@@ -976,8 +988,7 @@ public abstract class TaskStoreConformanceTest {
         submitDue("mail", 2, -60, null);
         submitDue("mail", 1, -60, null);
         assertThat(store.waiting())
-                .containsExactlyInAnyOrder(
-                        new WaitingTasks("mail", SIGNATURE, 7, 5), new WaitingTasks("bill", SIGNATURE, 2, 2));
+                .containsExactlyInAnyOrder(new WaitingTasks("mail", 7, 5), new WaitingTasks("bill", 2, 2));
 
         assertThat(claimIds(request("w.1", ALL, 2))).isEqualTo(expected.subList(0, 2));
         assertThat(claimIds(request("w.1", ALL, 1))).isEqualTo(expected.subList(2, 3));
@@ -1040,7 +1051,6 @@ public abstract class TaskStoreConformanceTest {
         TaskRecord first = replaceWaiting("1");
         TaskRecord update = task("mail")
                 .key("k")
-                .signature("(int)void")
                 .arguments("[2]")
                 .delay(Duration.ofHours(1))
                 .timeToLive(Duration.ofHours(2))
@@ -1055,7 +1065,7 @@ public abstract class TaskStoreConformanceTest {
                 .usingRecursiveComparison()
                 .ignoringFields("id", "submittedAt")
                 .isEqualTo(update);
-        assertThat(store.waiting()).containsExactly(new WaitingTasks("mail", "(int)void", 1, 0));
+        assertThat(store.waiting()).containsExactly(new WaitingTasks("mail", 1, 0));
     }
 
     @Test
@@ -1224,7 +1234,7 @@ public abstract class TaskStoreConformanceTest {
 
     /** Describes a task that another node may also execute. */
     private static ClaimRequest.Claimable wantedBy(String other) {
-        return new ClaimRequest.Claimable(SIGNATURE, 7, Set.of(other), NodeLoss.RERUN);
+        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN);
     }
 
     static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
@@ -1289,7 +1299,6 @@ public abstract class TaskStoreConformanceTest {
     static final class Builder {
 
         private final String name;
-        private String signature = SIGNATURE;
         private String arguments = "[\"ü€😀\"]";
         private @Nullable String key;
         private Duration delay = Duration.ZERO;
@@ -1299,11 +1308,6 @@ public abstract class TaskStoreConformanceTest {
 
         Builder(String name) {
             this.name = name;
-        }
-
-        Builder signature(String value) {
-            signature = value;
-            return this;
         }
 
         Builder arguments(String value) {
@@ -1340,7 +1344,6 @@ public abstract class TaskStoreConformanceTest {
             return TaskRecord.submitted(
                     UUID.randomUUID().toString(),
                     name,
-                    signature,
                     arguments,
                     at != null ? at : store.now(),
                     "n1",
@@ -1356,8 +1359,8 @@ public abstract class TaskStoreConformanceTest {
         store.register("w.1", "n1", "i1", Duration.ofMinutes(1));
         Instant past = store.now().minusSeconds(60);
         for (String id : List.of("interrupted", "failed")) {
-            TaskRecord task = submit(TaskRecord.submitted(
-                    id, "mail", SIGNATURE, "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
+            TaskRecord task = submit(
+                    TaskRecord.submitted(id, "mail", "[]", past, "n1", null, Duration.ZERO, Duration.ofSeconds(1), 3));
             change(task.claimedBy(new Lease("w.1", "n2"), past, 0, NodeLoss.RERUN));
         }
         change(interrupted(find("interrupted"), past, "stopped"));

@@ -248,8 +248,7 @@ public final class SimulatedSchedule {
                     new Lease(worker, view.self().id()),
                     job.names().stream()
                             .collect(Collectors.toMap(
-                                    name -> name,
-                                    name -> new ClaimRequest.Claimable(job.signature(), 0, others, onNodeLoss))),
+                                    name -> name, name -> new ClaimRequest.Claimable(0, others, onNodeLoss))),
                     Duration.ofSeconds(1),
                     1,
                     false);

@@ -1,0 +1,134 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.RecordedCall;
+import org.hatask.internal.durable.model.StoredTimes;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.model.UnreadableGroup;
+import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+
+/**
+ * Reviews the tasks that other nodes have {@linkplain Transitions#setAside set aside}. If this node can read the arguments, it returns the
+ * task to its queue. Otherwise it adds itself to {@link TaskRecord#unreadableOn}, and never reads that task again. ADR 0049 explains the
+ * design. One thread calls {@link #tick}, and owns the counters.
+ */
+public final class UnreadableTasks {
+
+    /** How many returned tasks of one name may be due at a time. The claims of the nodes that cannot read these tasks must skip them. */
+    private static final int MAX_RETURNED = 100;
+
+    private static final int MAX_SKIPPED_TICKS = 10;
+
+    private final TaskStore store;
+    private final ClusterState cluster;
+    private final TaskRegistry registry;
+    private final TaskWorker worker;
+    private final String incarnation;
+    private int idleReviews;
+    private int ticksToSkip;
+
+    public UnreadableTasks(TaskStore store, ClusterState cluster, TaskRegistry registry, TaskWorker worker) {
+        this.store = store;
+        this.cluster = cluster;
+        this.registry = registry;
+        this.worker = worker;
+        incarnation = cluster.view().self().incarnation();
+    }
+
+    /** Returns whether every member that may execute the tasks of the group has failed to read them. */
+    public static boolean hasNoReader(UnreadableGroup group, ClusterView view, TaskRegistry registry) {
+        List<String> eligible = registry.find(group.task())
+                .map(task -> TaskPoller.eligibleNodes(view, task))
+                .orElseGet(() -> view.members().stream().filter(node -> node.mayHaveTask(group.task())))
+                .map(Node::incarnation)
+                .toList();
+        return !eligible.isEmpty() && group.unreadableOn().containsAll(eligible);
+    }
+
+    /** Reviews one page of each group. Does so less often while the reviews change nothing. */
+    public void tick() {
+        if (ticksToSkip-- > 0) {
+            return;
+        }
+        idleReviews = Math.min(idleReviews + 1, MAX_SKIPPED_TICKS);
+        ticksToSkip = idleReviews;
+        store.unreadableGroups().stream()
+                .filter(group ->
+                        !group.unreadableOn().contains(incarnation) && worker.mayClaim(group.task(), cluster.view()))
+                .collect(Collectors.groupingBy(UnreadableGroup::task))
+                .forEach((name, groups) -> review(registry.find(name).orElseThrow(), groups));
+    }
+
+    private void review(TaskDefinition task, List<UnreadableGroup> groups) {
+        List<TaskRecord> readable = new ArrayList<>();
+        for (UnreadableGroup group : groups) {
+            Map<String, String> problems = new HashMap<>();
+            List<TaskRecord> page = store.find(store.unreadable(group, MAX_RETURNED));
+            for (TaskRecord record : page) {
+                findProblem(task, record)
+                        .ifPresentOrElse(
+                                problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
+            }
+            if (!problems.isEmpty()) {
+                Set<String> running = store.incarnations();
+                change(
+                        problems.keySet(),
+                        stored -> Transitions.setAside(
+                                // Forgetting the stopped nodes keeps the groups few.
+                                stored.edit(draft -> draft.unreadableOn.retainAll(running)),
+                                incarnation,
+                                Objects.requireNonNull(problems.get(stored.id()))));
+            }
+        }
+        List<String> returned = readable.stream()
+                .sorted(Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::submittedAt))
+                .limit(MAX_RETURNED)
+                .filter(record -> record.dueAt().equals(StoredTimes.NEVER))
+                .map(TaskRecord::id)
+                .toList();
+        if (!returned.isEmpty()) {
+            // These tasks have already waited for their turn once.
+            change(returned, stored -> Transitions.withDueTime(stored, stored.submittedAt()));
+            worker.announce(task.name());
+        }
+    }
+
+    /** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
+    private Optional<String> findProblem(TaskDefinition task, TaskRecord record) {
+        try {
+            worker.runner().readArguments(task, record, RecordedCall.of(record).arguments());
+            return Optional.empty();
+        } catch (RuntimeException | LinkageError e) {
+            return Optional.of(
+                    e instanceof CodecException
+                            ? String.valueOf(e.getMessage())
+                            : "deserializing the arguments failed with "
+                                    + e.getClass().getName());
+        }
+    }
+
+    private void change(Collection<String> ids, UnaryOperator<TaskRecord> rule) {
+        if (!store.change(ids, stored -> stored.isUnreadable() ? rule.apply(stored) : stored)
+                .isEmpty()) {
+            idleReviews = 0;
+            ticksToSkip = 0;
+        }
+    }
+}
