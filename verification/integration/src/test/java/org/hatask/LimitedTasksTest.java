@@ -208,6 +208,7 @@ class LimitedTasksTest {
         schedules.put("flow.sync", "main", yearly, "other shop");
         operator.command("schedules", "run", "task=flow.sync", "id=main");
 
+        awaitStarts("other shop");
         JsonNode stored = await().until(
                         () -> operator.detail("schedules", "flow.sync", "id=main"),
                         found -> found.hasNonNull("record"));

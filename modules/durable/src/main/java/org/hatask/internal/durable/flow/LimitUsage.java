@@ -39,12 +39,13 @@ public final class LimitUsage {
     private final Map<RateId, Long> lastStarts = new HashMap<>();
     private final Map<RateId, LastStart> newStarts = new HashMap<>();
 
-    public LimitUsage(List<TaskLimit> limits, Instant now) {
+    public LimitUsage(List<TaskLimit> limits, List<Lane.Id> running, Instant now) {
         this.limits = limits;
         this.now = micros(now);
         held = limits.stream()
                 .<Map<String, Integer>>map(limit -> new HashMap<>())
                 .toList();
+        running.forEach(lane -> addHeld(lane.task(), lane.key()));
     }
 
     private Stream<TaskLimit> limitsOf(String task) {
@@ -96,7 +97,7 @@ public final class LimitUsage {
         lastStarts.put(rateId, micros(at) > now + MAX_CLOCK_STEP ? 0 : micros(at));
     }
 
-    public void addHeld(String task, String key) {
+    private void addHeld(String task, String key) {
         limitsOf(task).forEach(limit -> {
             held(limit).merge(key, 1, Integer::sum);
             held(limit).merge(ALL_KEYS, 1, Integer::sum);

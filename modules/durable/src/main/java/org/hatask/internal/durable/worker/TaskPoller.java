@@ -3,8 +3,10 @@ package org.hatask.internal.durable.worker;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -113,14 +115,25 @@ final class TaskPoller {
         }
         List<TaskLimit> effective = limits.forClaim();
         Set<String> paused = pacer.startRound();
-        paused.forEach(onExhausted);
-        executable.keySet().removeAll(paused);
+        omit(executable.keySet(), paused, effective).forEach(onExhausted);
         // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
         // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
         boolean moreMayBeDue = claim(worker, executable, effective, true, onExhausted)
                 | claim(worker, executable, effective, false, onExhausted);
         pacer.finishRound();
         return moreMayBeDue;
+    }
+
+    /**
+     * Removes and returns the idle names, except those that share a limit with a name that is not idle. That name would otherwise get the
+     * next free place in the limit, whatever its priority.
+     */
+    static Set<String> omit(Set<String> names, Collection<String> idle, List<TaskLimit> limits) {
+        List<String> busy = names.stream().filter(name -> !idle.contains(name)).toList();
+        Set<String> omitted = new HashSet<>(idle);
+        ClusterLimits.applyingTo(busy, limits).forEach(limit -> omitted.removeAll(limit.tasks()));
+        names.removeAll(omitted);
+        return omitted;
     }
 
     /**
@@ -194,7 +207,7 @@ final class TaskPoller {
             wanted.keySet().forEach(onExhausted);
         }
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
-        executable.keySet().removeAll(pauseIdleNames(request, wanted.keySet(), records));
+        omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
         expectStarts(records, effective);
         return records.size() == atMost;
     }

@@ -26,7 +26,7 @@ class LimitUsageTest {
         int periods = 10;
 
         for (long now = 100_000; now < 100_000 + periods * periodMillis; now += 10 + random.nextInt(30)) {
-            LimitUsage usage = new LimitUsage(limits, Instant.ofEpochMilli(now));
+            LimitUsage usage = new LimitUsage(limits, List.of(), Instant.ofEpochMilli(now));
             LimitUsage.RateId id = usage.rateIds("mail", Lane.NO_KEY).get(0);
             usage.addLastStart(id, lastStart);
             while (usage.available("mail", Lane.NO_KEY) > 0) {

@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import org.hatask.internal.cluster.TaskLimit;
 import org.junit.jupiter.api.Test;
 
 /** Runs rounds of claims for two task names in simulated time. */
@@ -52,6 +55,16 @@ class ClaimPacerTest {
 
         assertThat(claimMillis).hasSizeLessThan(40).last().matches(last -> last >= 1000 && last <= 1050);
         assertThat(timers).isEmpty();
+    }
+
+    @Test
+    void theNamesOfALimitAreOmittedOnlyTogether() {
+        List<TaskLimit> limits = List.of(new TaskLimit("erp", Set.of("a", "b"), 1, null, false, false));
+        Set<String> names = new HashSet<>(Set.of("a", "b", "c"));
+
+        assertThat(TaskPoller.omit(names, Set.of("a", "c"), limits)).containsOnly("c");
+        assertThat(TaskPoller.omit(names, Set.of("a", "b"), limits)).containsOnly("a", "b");
+        assertThat(names).isEmpty();
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
@@ -39,10 +40,11 @@ final class ClaimDispatcher {
     /**
      * @param locks empty for the plain names
      * @param rank the highest priority of the queues. An overdue queue has the highest priority of the whole request
+     * @param lowestRank the lowest such priority
      * @param lastTurn when this node last claimed under these locks
      * @param queues the queues, each with the due time of its first task
      */
-    private record Part(Set<String> locks, int rank, long lastTurn, Map<TaskQueue, Instant> queues) {}
+    private record Part(Set<String> locks, int rank, int lowestRank, long lastTurn, Map<TaskQueue, Instant> queues) {}
 
     private final TaskStoreConnections connections;
     private final CorruptRowQuarantine quarantine;
@@ -86,16 +88,20 @@ final class ClaimDispatcher {
 
     /** Returns the due queues that are worth a transaction. */
     private static Map<TaskQueue, Instant> openQueues(SqlSession session, ClaimRequest request) throws SQLException {
-        Map<TaskQueue, Instant> due = DueQueues.find(session, request);
-        Map<TaskQueue, Instant> open = new HashMap<>(due);
-        open.keySet().removeIf(queue -> queue.keyed() && waitsForTasksWithoutKey(request, queue, due));
+        Map<TaskQueue, Instant> open = dueQueues(session, request);
         List<TaskLimit> limits = request.limitsOf(names(open));
         if (limits.size() > 1) {
             // One read without locks saves a transaction for each full limit. The time matters only for rates.
-            LimitUsage usage = LaneTasks.usage(session, limits, Instant.EPOCH);
+            LimitUsage usage = new LimitUsage(limits, LaneTasks.running(session, limits), Instant.EPOCH);
             open.keySet().removeIf(queue -> usage.isFull(queue.task()));
         }
         return open;
+    }
+
+    private static Map<TaskQueue, Instant> dueQueues(SqlSession session, ClaimRequest request) throws SQLException {
+        Map<TaskQueue, Instant> due = DueQueues.find(session, request);
+        due.keySet().removeIf(queue -> queue.keyed() && waitsForTasksWithoutKey(request, queue, due));
+        return due;
     }
 
     /** Tasks that were stored before their method had a key and an order are older than the tasks with a key. */
@@ -114,13 +120,15 @@ final class ClaimDispatcher {
             Set<String> names = request.isControlled(queue.task()) ? locksOf(queue.task(), request.limits()) : Set.of();
             int rank = request.isOverdue(dueAt) ? highest : queue.priority();
             long lastTurn = lastTurns.computeIfAbsent(names, first -> turns.incrementAndGet());
-            single.add(new Part(names, rank, lastTurn, new HashMap<>(Map.of(queue, dueAt))));
+            single.add(new Part(names, rank, rank, lastTurn, new HashMap<>(Map.of(queue, dueAt))));
         });
         single.sort(Comparator.comparingInt(Part::rank).reversed().thenComparingLong(Part::lastTurn));
         Deque<Part> parts = new ArrayDeque<>();
         for (Part next : single) {
             if (!parts.isEmpty() && parts.getLast().locks().equals(next.locks())) {
-                parts.getLast().queues().putAll(next.queues());
+                Part last = parts.removeLast();
+                last.queues().putAll(next.queues());
+                parts.add(new Part(last.locks(), last.rank(), next.rank(), last.lastTurn(), last.queues()));
             } else {
                 parts.add(next);
             }
@@ -148,11 +156,13 @@ final class ClaimDispatcher {
     }
 
     private static Set<String> names(Map<TaskQueue, Instant> queues) {
-        return queues.keySet().stream().map(TaskQueue::task).collect(Collectors.toSet());
+        return queues.keySet().stream().map(TaskQueue::task).collect(Collectors.toCollection(TreeSet::new));
     }
 
     private void claimMore(ClaimRequest whole, Part part, List<TaskRecord> claimed) {
-        ClaimRequest request = whole.narrowedTo(names(part.queues()), whole.atMost() - claimed.size());
+        Set<String> names = names(part.queues());
+        whole.limitsOf(names).forEach(limit -> names.addAll(limit.tasks()));
+        ClaimRequest request = whole.narrowedTo(names, whole.atMost() - claimed.size());
         try {
             claimed.addAll(part.locks().isEmpty() ? plainClaim.apply(request) : claimControlled(request, part));
         } catch (TaskStoreException e) {
@@ -169,11 +179,27 @@ final class ClaimDispatcher {
     }
 
     private List<TaskRecord> claimControlled(ClaimRequest request, Part part) {
-        return locks.run(part.locks(), (session, now) -> {
-                    LaneTable lanes = new LaneTable(session, part.locks(), now);
-                    return new ControlledClaim(connections, lanes, request, part.queues()).run(signals);
-                })
+        return locks.run(part.locks(), session -> claimUnderLocks(session, request, part))
                 .map(quarantine::filter)
                 .orElse(List.of());
+    }
+
+    /**
+     * Counts the running tasks first, and only then reads the time and the queues. A task ends without the locks, so an earlier read could
+     * miss a task that was already waiting when the slot became free.
+     */
+    private TaskRows claimUnderLocks(SqlSession session, ClaimRequest request, Part part) throws SQLException {
+        List<Lane.Id> running = LaneTasks.running(session, request.limits());
+        LaneTable lanes = LaneTable.atCurrentTime(session, part.locks());
+        LimitUsage usage = new LimitUsage(request.limits(), running, lanes.now());
+        Map<TaskQueue, Instant> queues = part.queues();
+        if (!request.limits().isEmpty() && !names(queues).stream().allMatch(usage::isFull)) {
+            queues = dueQueues(session, request);
+            // The lower priorities come after other parts.
+            queues.entrySet()
+                    .removeIf(each ->
+                            each.getKey().priority() < part.lowestRank() && !request.isOverdue(each.getValue()));
+        }
+        return new ControlledClaim(connections, lanes, request, usage, queues).run(signals);
     }
 }

@@ -1,15 +1,13 @@
 package org.hatask.internal.jdbc.tasks;
 
-import java.sql.SQLException;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,16 +36,11 @@ final class ControlLocks {
     static final String FOLLOW_INDEXES =
             "set_config('enable_seqscan', 'off', TRUE), set_config('enable_sort', 'off', TRUE), set_config('jit', 'off', TRUE)";
 
+    /** Must not read the time: H2 keeps the first reading for the whole transaction, and a {@link ControlledClaim} needs a later one. */
     private static final String LOCK = """
-            SELECT {now} AS locked_at {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE), %s}
+            SELECT name {postgresql , set_config('idle_in_transaction_session_timeout', '%ss', TRUE), %s}
             FROM {control} {primaryKey} WHERE cluster = {cluster} AND name IN (:names) FOR UPDATE SKIP LOCKED
             """.formatted(IDLE_SECONDS, FOLLOW_INDEXES);
-
-    /** Runs under the locks. May run again after a rollback. */
-    interface Work<T> {
-        /** @param now the time of the store at which the locks were taken */
-        T run(SqlSession session, Instant now) throws SQLException;
-    }
 
     private final TaskStoreConnections connections;
     private final ControlTable table;
@@ -58,8 +51,8 @@ final class ControlLocks {
         table = new ControlTable(connections);
     }
 
-    /** Returns the result of the work; empty if another transaction holds one of the locks. */
-    <T> Optional<T> run(Set<String> names, Work<T> work) {
+    /** Returns the result of the work; empty if another transaction holds one of the locks. The work may run again after a rollback. */
+    <T> Optional<T> run(Set<String> names, SqlCallback<SqlSession, T> work) {
         Optional<T> result = tryOnce(names, work);
         if (result.isEmpty() && table.createMissing(names)) {
             result = tryOnce(names, work);
@@ -82,15 +75,15 @@ final class ControlLocks {
         return failures != null && failures <= USUAL_FAILURES;
     }
 
-    private <T> Optional<T> tryOnce(Set<String> names, Work<T> work) {
+    private <T> Optional<T> tryOnce(Set<String> names, SqlCallback<SqlSession, T> work) {
         return connections.runInTransaction(session -> {
             if (session.database() == Database.MYSQL) {
                 // DedicatedConnection restores the value after the transaction.
                 session.update("SET wait_timeout = " + IDLE_SECONDS, Map.of());
             }
-            List<Instant> locked =
-                    session.query(LOCK, Map.of("names", List.copyOf(names)), row -> SqlTimes.require(row, "locked_at"));
-            return locked.size() < names.size() ? Optional.empty() : Optional.of(work.run(session, locked.get(0)));
+            List<String> locked =
+                    session.query(LOCK, Map.of("names", List.copyOf(names)), row -> row.getString("name"));
+            return locked.size() < names.size() ? Optional.empty() : Optional.of(work.run(session));
         });
     }
 }

@@ -60,15 +60,15 @@ final class ControlledClaim {
             TaskStoreConnections connections,
             LaneTable laneTable,
             ClaimRequest request,
-            Map<TaskQueue, Instant> dueQueues)
-            throws SQLException {
+            LimitUsage usage,
+            Map<TaskQueue, Instant> dueQueues) {
         this.laneTable = laneTable;
         this.request = request;
+        this.usage = usage;
         this.dueQueues = dueQueues;
         now = laneTable.now();
         lastTurn = now;
         laneTasks = new LaneTasks(connections, laneTable.session(), request);
-        usage = LaneTasks.usage(laneTable.session(), request.limits(), now);
     }
 
     /** Returns the claimed tasks, and the corrupt rows that were found instead of tasks. */

@@ -81,7 +81,7 @@ final class LaneMaintenance {
     /** Returns the result of the work. Returns false if the lock is busy; its holder applies signals too. */
     private boolean runLocked(String name, SqlCallback<LaneTable, Boolean> work) {
         Set<String> names = Set.of(name);
-        return locks.run(names, (session, now) -> work.run(new LaneTable(session, names, now)))
+        return locks.run(names, session -> work.run(LaneTable.atCurrentTime(session, names)))
                 .orElse(false);
     }
 

@@ -28,7 +28,7 @@ import org.hatask.internal.jdbc.tasks.LaneSignals.Signal;
  * Reads and writes {@linkplain Lane lanes} in one transaction.
  *
  * @param locked the names whose {@link ControlLocks} the transaction holds
- * @param now the time of the store at which the locks were taken
+ * @param now the time of the store, read under the locks
  */
 record LaneTable(SqlSession session, Set<String> locked, Instant now) {
 
@@ -74,6 +74,11 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
             """.formatted(ID);
 
     private static final String DELETE = "DELETE FROM {lanes} WHERE key_hash = :key AND " + IN_QUEUE.replace("#", "");
+
+    static LaneTable atCurrentTime(SqlSession session, Set<String> locked) throws SQLException {
+        List<Instant> now = session.query("SELECT {now} AS read_at", Map.of(), row -> SqlTimes.require(row, "read_at"));
+        return new LaneTable(session, locked, now.get(0));
+    }
 
     static Lane.Id id(ResultSet row) throws SQLException {
         String key = Objects.toString(row.getString("key_hash"), Lane.NO_KEY);

@@ -109,19 +109,14 @@ final class LaneTasks {
         claimed = new TaskRows(session, connections.encryptedColumns());
     }
 
-    /** Counts the running tasks of the limits. */
-    static LimitUsage usage(SqlSession session, List<TaskLimit> limits, Instant now) throws SQLException {
-        LimitUsage usage = new LimitUsage(limits, now);
+    /** Returns the lane of each running task that counts against one of the limits. */
+    static List<Lane.Id> running(SqlSession session, List<TaskLimit> limits) throws SQLException {
         List<String> names = limits.stream()
                 .filter(ClusterLimits::countsRunningTasks)
                 .flatMap(limit -> limit.tasks().stream())
                 .distinct()
                 .toList();
-        if (!names.isEmpty()) {
-            session.query(HELD, Map.of("tasks", names), LaneTable::id)
-                    .forEach(lane -> usage.addHeld(lane.task(), lane.key()));
-        }
-        return usage;
+        return names.isEmpty() ? List.of() : session.query(HELD, Map.of("tasks", names), LaneTable::id);
     }
 
     TaskRows claimed() {

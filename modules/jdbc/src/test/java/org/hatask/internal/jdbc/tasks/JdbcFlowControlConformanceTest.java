@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -157,7 +158,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         try (TaskStoreConnections connections = new TaskStoreConnections(own, settings())) {
             Thread frozen = new Thread(() -> CompletableFuture.runAsync(
                     () -> new ControlLocks(connections)
-                            .run(Set.of("mail"), (session, now) -> holding.complete(true) && thawed.join()),
+                            .run(Set.of("mail"), session -> holding.complete(true) && thawed.join()),
                     Runnable::run));
             frozen.start();
             try {
@@ -237,6 +238,78 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
         assertThat(claims).startsWith(List.of(), List.of()).contains(List.of(plain));
         assertThat(retries).hasValueLessThan(50);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"mail,", "bill,", "mail, a"})
+    void aSlotThatBecomesFreeDuringAClaimGoesToTheHighestPriority(String name, String key) {
+        List<Integer> places = freeSlotAtEachStatement(() -> submit("mail", key), () -> submit(name, key, 5));
+
+        assertThat(places).containsOnly(0);
+    }
+
+    @Test
+    void aSlotThatBecomesFreeDuringAClaimGivesNoKeyASecondTurn() {
+        List<Integer> places = freeSlotAtEachStatement(
+                () -> IntStream.range(0, 3).forEach(i -> submit("mail", "large")), () -> submit("mail", "small"));
+
+        assertThat(places).isNotEmpty().isSubsetOf(0, 1);
+    }
+
+    @Test
+    void aPlainTaskBetweenTwoPrioritiesOfALimitDoesNotReverseThem() {
+        AtomicReference<String> high = new AtomicReference<>();
+        List<Integer> places = freeSlotAtEachStatement(
+                () -> {
+                    high.set(submit("bill", null, 2));
+                    submit("plain", null, 1);
+                    submit("mail", null, 0);
+                },
+                high::get);
+
+        assertThat(places).containsOnly(0);
+    }
+
+    /**
+     * Repeats a claim under a full limit once for each of its statements. Before that statement, a task arrives and the running task ends.
+     *
+     * @return for each repetition, how many waiting tasks of the limit have started before the task that arrived
+     */
+    private List<Integer> freeSlotAtEachStatement(Runnable submitBacklog, Supplier<String> arrival) {
+        TaskLimit single = limit("one", "mail", "bill");
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        List<Integer> places = new ArrayList<>();
+        try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
+            while (true) {
+                submit("mail", null);
+                List<TaskRecord> running = other.claim(request(single));
+                submitBacklog.run();
+                AtomicInteger statements = new AtomicInteger();
+                AtomicReference<String> arrived = new AtomicReference<>();
+                observed.beforeStatement = () -> {
+                    if (statements.getAndIncrement() == places.size() && arrived.get() == null) {
+                        arrived.set(onOtherThread(() -> {
+                            // The task must be due later than any time that the claim has read.
+                            Instant later = store.now().plusMillis(2);
+                            await().pollInterval(Duration.ofMillis(1))
+                                    .until(() -> store.now().isAfter(later));
+                            return arrival.get();
+                        }));
+                        onOtherThread(() -> succeed(running));
+                    }
+                };
+                List<String> started = new ArrayList<>(succeed(other.claim(request(single)).stream()
+                        .filter(task -> single.tasks().contains(task.task()))
+                        .toList()));
+                if (arrived.get() == null) {
+                    return places;
+                }
+                Stream.generate(() -> runNext(single))
+                        .takeWhile(ids -> !ids.isEmpty())
+                        .forEach(started::addAll);
+                places.add(started.indexOf(arrived.get()));
+            }
+        }
     }
 
     @Test
@@ -387,7 +460,10 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     /** Claims tasks, lets them succeed, and returns their ids. */
     private List<String> runNext(TaskLimit... limits) {
-        List<TaskRecord> claimed = store.claim(request(limits), retries::incrementAndGet);
+        return succeed(store.claim(request(limits), retries::incrementAndGet));
+    }
+
+    private List<String> succeed(List<TaskRecord> claimed) {
         TestWrites.writeAll(
                 store,
                 claimed.stream()

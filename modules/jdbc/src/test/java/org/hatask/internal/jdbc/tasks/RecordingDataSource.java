@@ -17,6 +17,9 @@ final class RecordingDataSource extends DelegatingDataSource {
     final Set<String> statements = ConcurrentHashMap.newKeySet();
     final List<Connection> connections = new CopyOnWriteArrayList<>();
 
+    /** Runs before a statement is prepared, on the thread of that statement. */
+    volatile Runnable beforeStatement = () -> {};
+
     RecordingDataSource(DataSource target) {
         super(target);
     }
@@ -29,6 +32,7 @@ final class RecordingDataSource extends DelegatingDataSource {
                 getClass().getClassLoader(), new Class<?>[] {Connection.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("prepareStatement")) {
                         statements.add((String) arguments[0]);
+                        beforeStatement.run();
                     }
                     try {
                         return method.invoke(target, arguments);
