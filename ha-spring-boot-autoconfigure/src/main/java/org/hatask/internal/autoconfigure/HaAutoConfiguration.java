@@ -67,6 +67,7 @@ import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.link.Reachability;
+import org.hatask.spi.TaskMigration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -245,7 +246,8 @@ public class HaAutoConfiguration {
         return new StateCodec(
                 Math.toIntExact(properties.link().maxMessageSize().toBytes()),
                 AutoConfigurationPackages.has(beans) ? AutoConfigurationPackages.get(beans) : List.of(),
-                known);
+                known,
+                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator());
     }
 
     @Bean

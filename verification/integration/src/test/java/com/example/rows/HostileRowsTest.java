@@ -134,7 +134,7 @@ class HostileRowsTest {
 
     @Test
     void aRowWithSharedListsInASetIsUnreadable() {
-        assertUnreadable(sharedListsInASet(2), "too long to hash");
+        assertUnreadable(sharedListsInASet(3), "too long to hash");
     }
 
     @Test
@@ -157,7 +157,7 @@ class HostileRowsTest {
         assertThat(waiting.error()).contains("too long to hash");
     }
 
-    /** @param depth the number of JSON arrays that enclose the set; the reference numbers depend on this depth */
+    /** @param depth the number of JSON arrays and objects that enclose the set; the reference numbers depend on this depth */
     private static String sharedListsInASet(int depth) {
         String lists = "[]";
         for (int level = 60; level > 0; level--) {
@@ -331,6 +331,6 @@ class HostileRowsTest {
     }
 
     private static String arguments(String value) {
-        return ("[['key'," + value + "]]").replace('\'', '"');
+        return ("[{'.type':'java.util.HashMap','.value':['key'," + value + "]}]").replace('\'', '"');
     }
 }

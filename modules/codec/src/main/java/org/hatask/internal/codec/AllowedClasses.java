@@ -174,12 +174,17 @@ final class AllowedClasses {
             return unloaded;
         }
         JdkType known = JdkTypes.byName(name);
-        Class<?> type = known != null ? known.key() : load(position, name, restricted);
+        Class<?> permitted = position.findByShortName(name);
+        Class<?> type = known != null
+                ? known.key()
+                : load(position, permitted == null ? name : permitted.getName(), restricted);
         // This node does not have the exception class.
         if (type == null) {
             return new TextOnlyExceptionShape(name, shapes);
         }
-        if (!position.accepts(type)) {
+        boolean standsForDeclared =
+                known != null && known.equals(JdkTypes.of(position.declared().raw()));
+        if (!standsForDeclared && !position.accepts(type)) {
             throw new ValueCodecException("is not a valid " + position);
         }
         return position.shape(type);

@@ -162,5 +162,11 @@ final class ContainerShape extends Shape {
         } catch (RuntimeException e) {
             throw in.typeMismatch(type().getName());
         }
+        // A subclass may drop entries on purpose.
+        if (container.getClass() == type()
+                && items.length
+                        > (container instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) container).size())) {
+            throw new ValueCodecException("has equal elements or keys, of which all but one would be lost");
+        }
     }
 }

@@ -97,6 +97,26 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
         return seen == null || seen.arguments.size() <= index ? ANY : seen.arguments.get(index);
     }
 
+    /** Returns a subtype with the type arguments that follow from this type, such as {@code Ok<Order>} for {@code Result<Order>}. */
+    DeclaredType narrow(Class<?> subtype) {
+        if (subtype.isArray()) {
+            return of(subtype);
+        }
+        // Each bound is a new instance, whose identity shows where its variable occurs in the supertype.
+        List<DeclaredType> bounds = Arrays.stream(subtype.getTypeParameters())
+                .map(variable -> erased(variable.getBounds()[0]))
+                .toList();
+        DeclaredType open = new DeclaredType(subtype, bounds);
+        List<DeclaredType> inferred = new ArrayList<>(bounds);
+        for (int i = 0; i < arguments.size(); i++) {
+            DeclaredType variable = open.argumentOf(raw, i);
+            DeclaredType argument = arguments.get(i);
+            inferred.replaceAll(bound ->
+                    bound == variable && bound != ANY && bound.raw.isAssignableFrom(argument.raw) ? argument : bound);
+        }
+        return new DeclaredType(subtype, inferred);
+    }
+
     private @Nullable DeclaredType asSupertype(Class<?> supertype) {
         if (raw == supertype) {
             return this;

@@ -40,6 +40,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.LinkedCaseInsensitiveMap;
 
@@ -49,6 +50,9 @@ import org.springframework.util.LinkedCaseInsensitiveMap;
  * not public and are identified by a sample instance. To add a type, add a line to the static initializer.
  */
 final class JdkContainers {
+
+    /** Starts the type name of an unmodifiable view, whose only part is the container behind the view. */
+    static final String VIEW = "java.util.Collections.";
 
     private static final Map<Class<?>, JdkType> ALL = new LinkedHashMap<>();
 
@@ -178,6 +182,12 @@ final class JdkContainers {
         return LinkedList.class;
     }
 
+    /** Returns whether the JSON array of a container holds more than its elements, such as keys or a comparator. */
+    static boolean hasOwnLayout(Class<?> type) {
+        return Stream.of(Map.class, SortedSet.class, PriorityQueue.class, EnumSet.class)
+                .anyMatch(kind -> kind.isAssignableFrom(type));
+    }
+
     /** Returns the default implementation of a declared container type. Any other type is returned unchanged. */
     static Class<?> defaultImplementation(Class<?> declared) {
         boolean isContainer = Iterable.class.isAssignableFrom(declared) || Map.class.isAssignableFrom(declared);
@@ -235,7 +245,7 @@ final class JdkContainers {
     private static <V, C> JdkType addView(String name, V empty, Function<V, C> copy, Function<C, V> wrap) {
         Class<?> inner = copy.apply(empty).getClass();
         Class<?> key = wrap.apply(copy.apply(empty)).getClass();
-        String fullName = "java.util.Collections." + name;
+        String fullName = VIEW + name;
         return add(
                 key,
                 fullName,

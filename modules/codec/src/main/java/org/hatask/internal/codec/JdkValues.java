@@ -105,8 +105,13 @@ final class JdkValues {
         integer(Short.class, Short.MIN_VALUE, Short.MAX_VALUE, number -> (short) number);
         integer(Integer.class, Integer.MIN_VALUE, Integer.MAX_VALUE, number -> (int) number);
         integer(Long.class, Long.MIN_VALUE, Long.MAX_VALUE, number -> number);
-        scalar(Float.class, JsonGenerator::writeNumber, json -> Float.valueOf(json.getText()));
-        scalar(Double.class, JsonGenerator::writeNumber, json -> Double.valueOf(json.getText()));
+        scalar(Float.class, JsonGenerator::writeNumber, json -> unrounded(json.getText(), Float::valueOf));
+        scalar(
+                Double.class,
+                JsonGenerator::writeNumber,
+                json -> json.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
+                        ? Double.valueOf(json.getText())
+                        : unrounded(json.getText(), Double::valueOf));
         bigNumber(BigInteger.class, BigInteger::new);
         bigNumber(BigDecimal.class, BigDecimal::new);
 
@@ -137,22 +142,22 @@ final class JdkValues {
         composite(
                 Optional.class,
                 value -> value.isPresent() ? new Object[] {value.get()} : new Object[0],
-                parts -> parts.length == 0 ? Optional.empty() : Optional.of(get(parts, 0)),
+                parts -> parts.length == 0 ? Optional.empty() : Optional.of(onlyPart(parts)),
                 typeArgumentOf(Optional.class));
         composite(
                 OptionalInt.class,
                 value -> value.isPresent() ? new Object[] {value.getAsInt()} : new Object[0],
-                parts -> parts.length == 0 ? OptionalInt.empty() : OptionalInt.of(get(parts, 0)),
+                parts -> parts.length == 0 ? OptionalInt.empty() : OptionalInt.of(onlyPart(parts)),
                 types(int.class));
         composite(
                 OptionalLong.class,
                 value -> value.isPresent() ? new Object[] {value.getAsLong()} : new Object[0],
-                parts -> parts.length == 0 ? OptionalLong.empty() : OptionalLong.of(get(parts, 0)),
+                parts -> parts.length == 0 ? OptionalLong.empty() : OptionalLong.of(onlyPart(parts)),
                 types(long.class));
         composite(
                 OptionalDouble.class,
                 value -> value.isPresent() ? new Object[] {value.getAsDouble()} : new Object[0],
-                parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(get(parts, 0)),
+                parts -> parts.length == 0 ? OptionalDouble.empty() : OptionalDouble.of(onlyPart(parts)),
                 types(double.class));
         composite(
                 AtomicReference.class,
@@ -319,6 +324,19 @@ final class JdkValues {
         });
     }
 
+    /** Parses a floating-point number, which another version may have declared with a more precise type. */
+    private static <T extends Number> T unrounded(String text, Function<String, T> parser) {
+        T number = parser.apply(text);
+        if (number.toString().equals(text)) {
+            return number;
+        }
+        BigDecimal stored = parseBig(text, BigDecimal::new).stripTrailingZeros();
+        if (stored.subtract(new BigDecimal(number.doubleValue())).abs().compareTo(stored.ulp()) >= 0) {
+            throw new IllegalArgumentException("digits would be lost");
+        }
+        return number;
+    }
+
     private static <T extends Number> void bigNumber(Class<T> type, Function<String, T> reader) {
         scalar(
                 type,
@@ -333,17 +351,18 @@ final class JdkValues {
                     }
                     json.writeString(digits);
                 },
-                json -> {
-                    String digits = text(json);
-                    if (digits.length() > MAX_DIGITS) {
-                        throw new IllegalArgumentException("too many digits");
-                    }
-                    T number = reader.apply(digits);
-                    if (hasHugeExponent(number)) {
-                        throw new IllegalArgumentException("exponent too large");
-                    }
-                    return number;
-                });
+                json -> parseBig(text(json), reader));
+    }
+
+    private static <T extends Number> T parseBig(String digits, Function<String, T> parser) {
+        if (digits.length() > MAX_DIGITS) {
+            throw new IllegalArgumentException("too many digits");
+        }
+        T number = parser.apply(digits);
+        if (hasHugeExponent(number)) {
+            throw new IllegalArgumentException("exponent too large");
+        }
+        return number;
     }
 
     static boolean hasHugeExponent(Number number) {
@@ -390,7 +409,7 @@ final class JdkValues {
         composite(
                 type,
                 value -> new @Nullable Object[] {getter.apply(value)},
-                parts -> factory.apply(part(parts, 0)),
+                parts -> factory.apply(onlyPart(parts)),
                 position);
     }
 
@@ -409,14 +428,17 @@ final class JdkValues {
                         shapes.position(declared.argumentOf(Map.Entry.class, 1)))));
     }
 
-    /** Returns a part that must not be null. */
-    static <P> P get(@Nullable Object[] parts, int index) {
-        return Objects.requireNonNull(JdkValues.<P>part(parts, index));
+    private static <P> P onlyPart(@Nullable Object[] parts) {
+        if (parts.length > 1) {
+            throw new IllegalArgumentException("parts would be lost");
+        }
+        return get(parts, 0);
     }
 
-    @SuppressWarnings({"unchecked", "NullAway"}) // The reader has checked the part against the type of its position.
-    private static <P> P part(@Nullable Object[] parts, int index) {
-        return (P) parts[index];
+    /** Returns a part that must not be null. */
+    @SuppressWarnings("unchecked") // The reader has checked the part against the type of its position.
+    static <P> P get(@Nullable Object[] parts, int index) {
+        return (P) Objects.requireNonNull(parts[index]);
     }
 
     private static LongAdder adder(long sum) {

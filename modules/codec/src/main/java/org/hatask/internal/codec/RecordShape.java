@@ -72,11 +72,7 @@ final class RecordShape extends Shape {
     @Override
     Object read(StateReader in, int number) throws IOException {
         @Nullable Object[] values = defaults.clone();
-        StateField.readAll(in, fields, (index, value) -> {
-            if (value != null) {
-                values[index] = value;
-            }
-        });
+        StateField.readAll(in, fields, (index, value) -> values[index] = value);
         return in.assemble(number, new StateReader.Items(values, null), this::instantiate);
     }
 

@@ -2,6 +2,7 @@ package org.hatask.internal.codec;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.exc.StreamReadException;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -55,9 +56,13 @@ final class ScalarShape<T> extends Shape {
     }
 
     @Override
-    @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
     void write(StateWriter out, Object value) throws IOException {
-        writer.write(out.json(), (T) value);
+        write(out.json(), value);
+    }
+
+    @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
+    void write(JsonGenerator json, Object value) throws IOException {
+        writer.write(json, (T) value);
     }
 
     @Override
@@ -67,7 +72,7 @@ final class ScalarShape<T> extends Shape {
         }
         try {
             return reader.read(in.json());
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | StreamReadException e) {
             throw in.typeMismatch(type().getName());
         }
     }

@@ -24,11 +24,13 @@ abstract class Shape {
     private final Class<?> type;
 
     private final boolean isAlwaysAllowed;
+    private final boolean hasOwnLayout;
 
     Shape(String name, Class<?> type) {
         this.name = name;
         this.type = type;
         this.isAlwaysAllowed = type.isArray() || JdkTypes.isJdkClass(type);
+        this.hasOwnLayout = JdkContainers.hasOwnLayout(type);
     }
 
     final String name() {
@@ -62,6 +64,11 @@ abstract class Shape {
      */
     boolean hasIdentity() {
         return true;
+    }
+
+    /** Returns whether even the declared class is named, because a version that declares a list would misread the array. */
+    final boolean needsTypeName() {
+        return hasOwnLayout && !hasMembers();
     }
 
     /** Returns whether the JSON token alone determines the value's class, so that no type name is needed. */

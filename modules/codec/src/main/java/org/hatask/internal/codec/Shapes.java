@@ -4,7 +4,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -126,8 +125,7 @@ final class Shapes {
         }
         DeclaredType declared = position.declared();
         if (type != declared.raw()) {
-            // The type arguments of a subclass are unknown, so use the shape of the raw class.
-            return position(new DeclaredType(type, List.of())).shape(type);
+            return position.forClass(type).shape(type);
         }
         if (type.isRecord()) {
             return new RecordShape(declared, this);

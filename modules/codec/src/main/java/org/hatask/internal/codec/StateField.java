@@ -8,6 +8,7 @@ import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -109,14 +110,11 @@ final class StateField {
         }
     }
 
-    /** Writes the field as a JSON member, unless its value is null. */
+    /** Writes the field as a JSON member. Null is written too, so that the reader can tell it from a new field. */
     private void write(StateWriter out, Object owner) throws IOException {
         try {
-            Object value = get(owner);
-            if (value != null) {
-                out.json().writeFieldName(name);
-                out.writeField(field.getDeclaringClass(), position, value);
-            }
+            out.json().writeFieldName(name);
+            out.writeField(field.getDeclaringClass(), position, get(owner));
         } catch (ValueCodecException | RuntimeException e) {
             ValueCodecException problem = e instanceof ValueCodecException known ? known : AccessFailures.translate(e);
             // The next attempt to write can omit this field; see ExceptionWritePlan.
@@ -169,19 +167,30 @@ final class StateField {
 
     /**
      * Reads the members up to the end of the JSON object. Skips unknown members, which another version of the
-     * application may have written.
+     * application may have written. Throws if a value is skipped while a field gets none, because that field may have been renamed.
      */
     static void readAll(StateReader in, List<StateField> fields, FieldValueConsumer consumer) throws IOException {
         JsonParser json = in.json();
         int expected = 0;
+        BitSet stored = new BitSet();
+        boolean hasSkippedValue = false;
         for (JsonToken token = json.currentToken(); token != JsonToken.END_OBJECT; token = json.nextToken()) {
             int index = find(fields, json.currentName(), expected);
             json.nextToken();
             if (index < 0) {
+                hasSkippedValue |= !json.hasToken(JsonToken.VALUE_NULL);
                 in.skip();
             } else {
                 consumer.accept(index, fields.get(index).read(in));
                 expected = index + 1;
+                stored.set(index);
+            }
+        }
+        for (int i = 0; hasSkippedValue && i < fields.size(); i++) {
+            // The writer may omit the fields of a library's exception, and they differ between versions of the library.
+            if (!stored.get(i) && !in.isLibraryData(fields.get(i).declaringClass())) {
+                throw new ValueCodecException("is missing, while the data has a field that the class lacks")
+                        .prependPath(fields.get(i).name());
             }
         }
     }

@@ -14,14 +14,17 @@ import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,9 @@ public final class StateFormat {
 
     /** The maximum length of a JSON member name, in characters. */
     static final int MAX_NAME_LENGTH = 50_000;
+
+    /** The limit of the JVM for one method. */
+    private static final int MAX_PARAMETERS = 255;
 
     private final Shapes shapes;
     private final Map<Class<?>, Optional<Shape>> immutableShapes = new ConcurrentHashMap<>();
@@ -144,6 +150,24 @@ public final class StateFormat {
         return new Values(types, loader, packages, signature);
     }
 
+    /** Tells how the values of the writer relate to the declarations of the reader. */
+    public sealed interface Layout {
+
+        /** Both sides declare the same number of values. */
+        record Fixed() implements Layout {}
+
+        /** The writer declares only {@code Object}. */
+        record Undeclared() implements Layout {}
+
+        /**
+         * The values are matched by name, and the remaining ones by position.
+         *
+         * @param areNamed whether the names are those of the source code
+         * @param acceptsNull tells by its index whether a parameter may be missing from the input
+         */
+        record Parameters(boolean areNamed, IntPredicate acceptsNull) implements Layout {}
+    }
+
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
     private record Output(byte[] json, StateWriter writer) {}
 
@@ -157,6 +181,7 @@ public final class StateFormat {
         private final ValuePosition[] positions;
         private final AllowedClasses allowed;
         private final boolean isForStore;
+        private final Layout layout;
 
         private Values(
                 Map<String, Type> types, ClassLoader loader, Collection<String> roots, Collection<Type> signature) {
@@ -166,13 +191,15 @@ public final class StateFormat {
             declared.addAll(types.values());
             this.allowed = new AllowedClasses(shapes, loader, roots, DeclaredTypeScanner.classes(shapes, declared));
             this.isForStore = false;
+            this.layout = new Layout.Fixed();
         }
 
-        private Values(Values original, boolean isForStore) {
+        private Values(Values original, boolean isForStore, Layout layout) {
             this.names = original.names;
             this.positions = original.positions;
             this.allowed = original.allowed;
             this.isForStore = isForStore;
+            this.layout = layout;
         }
 
         /**
@@ -180,11 +207,15 @@ public final class StateFormat {
          * control these fields, which may hold secrets such as the headers of a response.
          */
         public Values forStore() {
-            return new Values(this, true);
+            return new Values(this, true, layout);
+        }
+
+        public Values with(Layout layout) {
+            return new Values(this, isForStore, layout);
         }
 
         /**
-         * Writes the values as a JSON array. Omits the fields of exceptions that cannot be serialized or that hold a
+         * Writes the values as a JSON array, or named parameters as a JSON object. Omits the fields of exceptions that cannot be serialized or that hold a
          * bean.
          *
          * @throws ValueCodecException if a value cannot be serialized, or if {@link #read} would reject the output
@@ -262,15 +293,23 @@ public final class StateFormat {
             try (JsonGenerator json = factory.createGenerator(bytes)) {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
                 writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan, substitute);
-                writer.startArray();
+                boolean areNamed = layout instanceof Layout.Parameters parameters && parameters.areNamed();
+                if (areNamed) {
+                    writer.startObject();
+                } else {
+                    writer.startArray();
+                }
                 for (int i = 0; i < positions.length; i++) {
+                    if (areNamed) {
+                        json.writeFieldName(names[i]);
+                    }
                     try {
                         writer.writeTopLevel(positions[i], values[i]);
                     } catch (ValueCodecException e) {
                         throw e.prependPath(names[i]);
                     }
                 }
-                json.writeEndArray();
+                // Closing the generator ends the array or object.
             } catch (JsonGenerationException unpairedSurrogate) {
                 if (escapeNonAscii) {
                     throw unpairedSurrogate;
@@ -315,22 +354,13 @@ public final class StateFormat {
             try {
                 StateReader reader = new StateReader(factory, json, allowed, origin);
                 try (JsonParser parser = reader.json()) {
-                    parser.nextToken();
-                    reader.startArray("array");
                     @Nullable Object[] values = new @Nullable Object[positions.length];
-                    int index = 0;
                     try {
-                        for (; index < positions.length; index++) {
-                            parser.nextToken();
-                            values[index] = reader.readValue(positions[index]);
-                        }
-                        if (parser.nextToken() != JsonToken.END_ARRAY || parser.nextToken() != null) {
-                            throw new ValueCodecException("the number of values is greater than " + positions.length);
-                        }
+                        readInto(values, reader, json);
                         reader.finish(values);
                     } catch (ValueCodecException e) {
                         if (!leniently) {
-                            throw index < positions.length ? e.prependPath(names[index]) : e;
+                            throw e;
                         }
                         Arrays.setAll(
                                 values,
@@ -346,6 +376,88 @@ public final class StateFormat {
                     return values;
                 }
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
+                throw translate(e);
+            }
+        }
+
+        private void readInto(@Nullable Object[] values, StateReader reader, byte[] json) throws IOException {
+            JsonParser parser = reader.json();
+            startValues(parser);
+            BitSet found = new BitSet();
+            for (int place = 0; !parser.nextValue().isStructEnd(); place++) {
+                String name = parser.currentName();
+                int index = name == null ? place : indexOf(name, place, json);
+                if (index < values.length) {
+                    requireWellFormed(!found.get(index));
+                    found.set(index);
+                    values[index] = readValue(reader, index);
+                } else if (name == null || !parser.hasToken(JsonToken.VALUE_NULL)) {
+                    String label = name != null && name.matches("\\w{1,100}") ? name : "value " + (place + 1);
+                    throw new ValueCodecException(label + " is not declared and would be lost");
+                }
+            }
+            requireWellFormed(parser.nextToken() == null);
+            for (int i = found.nextClearBit(0); i < values.length; i = found.nextClearBit(i + 1)) {
+                if (!(layout instanceof Layout.Parameters parameters
+                        && parameters.acceptsNull().test(i))) {
+                    throw new ValueCodecException(names[i] + " is missing and cannot be null");
+                }
+                values[i] = positions[i].declared().raw() == Optional.class ? Optional.empty() : null;
+            }
+        }
+
+        /** Returns the index of the declaration for a stored value, or the number of declarations if none matches. */
+        private int indexOf(String name, int place, byte[] json) throws IOException {
+            int index = Arrays.asList(names).indexOf(name);
+            if (index >= 0) {
+                return index;
+            }
+            return place < names.length && !storedNames(json).contains(names[place]) ? place : names.length;
+        }
+
+        private @Nullable Object readValue(StateReader reader, int index) throws IOException {
+            try {
+                return layout instanceof Layout.Undeclared
+                        ? reader.readUndeclared(positions[index])
+                        : reader.readValue(positions[index]);
+            } catch (ValueCodecException e) {
+                throw e.prependPath(names[index]);
+            }
+        }
+
+        /** Returns a name for each top-level value of the input. */
+        private List<String> storedNames(byte[] json) throws IOException {
+            List<String> stored = new ArrayList<>();
+            try (JsonParser parser = factory.createParser(json)) {
+                startValues(parser);
+                for (int i = 0; !parser.nextValue().isStructEnd(); i++) {
+                    requireWellFormed(i < MAX_PARAMETERS);
+                    String byPlace = layout instanceof Layout.Parameters ? "arg" + i : names[i];
+                    stored.add(Objects.requireNonNullElse(parser.currentName(), byPlace));
+                    parser.skipChildren();
+                }
+            }
+            return stored;
+        }
+
+        private static void startValues(JsonParser parser) throws IOException {
+            requireWellFormed(
+                    parser.nextToken() != null && parser.currentToken().isStructStart());
+        }
+
+        private static void requireWellFormed(boolean condition) throws IOException {
+            if (!condition) {
+                throw new IOException("Not a list of distinct values");
+            }
+        }
+
+        /** Reads the values after a migration has rewritten their {@linkplain ValueTree tree}. */
+        public @Nullable Object[] readMigrated(byte[] json, UnaryOperator<Map<String, @Nullable Object>> migration)
+                throws ValueCodecException {
+            ValueTree tree = new ValueTree(factory, shapes);
+            try {
+                return read(tree.serialize(migration.apply(tree.parse(json, storedNames(json)))), null);
+            } catch (IOException e) {
                 throw translate(e);
             }
         }

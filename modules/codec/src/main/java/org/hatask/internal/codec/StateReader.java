@@ -54,7 +54,8 @@ final class StateReader {
     /** Whether the current value is part of a JSON tree, which has no references. */
     private boolean inTree;
 
-    private int structureCount;
+    /** Starts at 1, because structure 0 holds the top-level values. */
+    private int structureCount = 1;
 
     /** The offset in the input at which the current parser started. */
     private long parserOffset;
@@ -101,6 +102,10 @@ final class StateReader {
         this.allowed = allowed;
         this.budget = new DecodingBudget(allowed, bytes.length, 1);
         this.origin = origin;
+    }
+
+    boolean isLibraryData(Class<?> type) {
+        return allowed.isLibraryData(type);
     }
 
     DecodingBudget budget() {
@@ -212,16 +217,42 @@ final class StateReader {
             return null;
         }
         if (token == JsonToken.START_OBJECT) {
-            return readObject(position);
+            return readObject(position, false);
         }
         Shape shape = position.expectedShape();
         if (shape == null) {
             shape = position.shapeForToken(token);
         }
-        if (shape.hasMembers()) {
+        if (shape.hasMembers() || shape.needsTypeName()) {
             throw typeMismatch(position.toString());
         }
         return requireAllowed(position, shape).read(this, structureCount);
+    }
+
+    /**
+     * Reads a value that was written without a declared type. Its type name therefore does not indicate a subtype, and gives way to
+     * the position's type if the named class does not fit.
+     */
+    @Nullable
+    Object readUndeclared(ValuePosition position) throws IOException {
+        boolean mayBeRenamed = !JdkTypes.isJdkClass(position.declared().raw());
+        return json.hasToken(JsonToken.START_OBJECT) ? readObject(position, mayBeRenamed) : readValue(position);
+    }
+
+    private Shape readRenamedType(ValuePosition position) throws IOException {
+        json.nextToken();
+        String name = readTypeName(json, typeNames);
+        try {
+            return find(position, name);
+        } catch (ValueCodecException e) {
+            if (JdkTypes.byName(name) != null) {
+                throw e;
+            }
+            Shape declared = position.expectedShape();
+            return declared != null
+                    ? requireAllowed(position, declared)
+                    : find(position, ValuePosition.shortName(name));
+        }
     }
 
     private Shape requireAllowed(ValuePosition position, Shape shape) throws ValueCodecException {
@@ -231,7 +262,7 @@ final class StateReader {
         return shape;
     }
 
-    private Object readObject(ValuePosition position) throws IOException {
+    private Object readObject(ValuePosition position, boolean mayBeRenamed) throws IOException {
         int number = structureCount++;
         String member = json.nextFieldName();
         if (StateWriter.REFERENCE.equals(member)) {
@@ -244,7 +275,7 @@ final class StateReader {
             }
             return requireAllowed(position, shape).read(this, number);
         }
-        Shape shape = readType(position);
+        Shape shape = mayBeRenamed ? readRenamedType(position) : readType(position);
         String next = json.nextFieldName();
         if (shape.hasMembers()) {
             return shape.read(this, number);
@@ -261,16 +292,21 @@ final class StateReader {
     }
 
     private Shape readType(ValuePosition position) throws IOException {
-        JsonToken token = json.nextToken();
-        if (token == JsonToken.VALUE_STRING) {
-            typeNames.add(json.getText());
-            return find(position, typeNames.get(typeNames.size() - 1));
+        json.nextToken();
+        return find(position, readTypeName(json, typeNames));
+    }
+
+    /** Reads a new name, which is added to the earlier names, or the index of an earlier name. */
+    static String readTypeName(JsonParser json, List<String> earlier) throws IOException {
+        if (json.hasToken(JsonToken.VALUE_STRING)) {
+            earlier.add(json.getText());
+            return json.getText();
         }
-        int number = token == JsonToken.VALUE_NUMBER_INT ? json.getIntValue() : -1;
-        if (number < 0 || number >= typeNames.size()) {
-            throw typeMismatch("type");
+        int number = json.hasToken(JsonToken.VALUE_NUMBER_INT) ? json.getIntValue() : -1;
+        if (number < 0 || number >= earlier.size()) {
+            throw new ValueCodecException("is not a valid type");
         }
-        return find(position, typeNames.get(number));
+        return earlier.get(number);
     }
 
     private Shape find(ValuePosition position, String name) throws ValueCodecException {

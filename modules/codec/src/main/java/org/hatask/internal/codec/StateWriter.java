@@ -137,7 +137,7 @@ final class StateWriter {
     }
 
     /** Writes the value of a field that <code>owner</code> declares. */
-    void writeField(Class<?> owner, ValuePosition position, Object value) throws IOException {
+    void writeField(Class<?> owner, ValuePosition position, @Nullable Object value) throws IOException {
         boolean before = restricted;
         restricted = allowed.restrictsFieldsOf(owner, before);
         writeValue(position, value);
@@ -149,7 +149,7 @@ final class StateWriter {
         json.writeStartArray();
     }
 
-    private void startObject() throws IOException {
+    void startObject() throws IOException {
         structureCount++;
         json.writeStartObject();
     }
@@ -217,18 +217,19 @@ final class StateWriter {
             }
         }
         Shape expected = position.expectedShape();
-        boolean isTypeImplied = shape == expected || expected == null && shape.isNativeJson(value);
+        boolean isTypeImplied =
+                shape == expected && !shape.needsTypeName() || expected == null && shape.isNativeJson(value);
         if (!isTypeImplied || !shape.isAlwaysAllowed()) {
             require(position, shape.type());
         }
         // A new object is registered under the number of the structure that starts next.
         Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
         if (earlierNumber != null) {
-            writeReference(earlierNumber, shape, isTypeImplied);
+            writeReference(earlierNumber, position, shape, isTypeImplied);
         } else if (shape.hasMembers()) {
             startObject();
             if (!isTypeImplied) {
-                writeType(shape);
+                writeType(position, shape);
             }
             errorDepth += errorDepthIncrement;
             shape.write(this, value);
@@ -238,7 +239,7 @@ final class StateWriter {
             shape.write(this, value);
         } else {
             startObject();
-            writeType(shape);
+            writeType(position, shape);
             json.writeFieldName(VALUE);
             shape.write(this, value);
             json.writeEndObject();
@@ -253,20 +254,22 @@ final class StateWriter {
                 : shape;
     }
 
-    private void writeReference(int number, Shape shape, boolean isTypeImplied) throws IOException {
+    private void writeReference(int number, ValuePosition position, Shape shape, boolean isTypeImplied)
+            throws IOException {
         startObject();
         json.writeNumberField(REFERENCE, number);
         if (!isTypeImplied) {
-            writeType(shape);
+            writeType(position, shape);
         }
         json.writeEndObject();
     }
 
     /** Writes the type name in full the first time, and as an index afterwards. */
-    private void writeType(Shape shape) throws IOException {
-        Integer number = typeNameIndexes.putIfAbsent(shape.name(), typeNameIndexes.size());
+    private void writeType(ValuePosition position, Shape shape) throws IOException {
+        String name = position.nameOf(shape);
+        Integer number = typeNameIndexes.putIfAbsent(name, typeNameIndexes.size());
         if (number == null) {
-            json.writeStringField(TYPE, shape.name());
+            json.writeStringField(TYPE, name);
         } else {
             json.writeNumberField(TYPE, number);
         }

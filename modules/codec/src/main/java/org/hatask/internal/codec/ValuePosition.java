@@ -2,9 +2,13 @@ package org.hatask.internal.codec;
 
 import com.fasterxml.jackson.core.JsonToken;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
@@ -18,12 +22,39 @@ final class ValuePosition {
     private final DeclaredType declared;
     private final Shapes shapes;
     private final Map<Class<?>, Shape> shapesByClass = new ConcurrentHashMap<>();
+    private final Map<String, List<Class<?>>> sealedFamily;
     private volatile @Nullable Shape expectedShape;
     private volatile boolean isExpectedResolved;
 
     ValuePosition(DeclaredType declared, Shapes shapes) {
         this.declared = declared;
         this.shapes = shapes;
+        this.sealedFamily = withPermitted(declared.raw())
+                .distinct()
+                .collect(Collectors.groupingBy(type -> shortName(type.getName())));
+    }
+
+    private static Stream<Class<?>> withPermitted(Class<?> type) {
+        Stream<Class<?>> permitted = type.isSealed() ? Arrays.stream(type.getPermittedSubclasses()) : Stream.empty();
+        return Stream.concat(Stream.of(type), permitted.flatMap(ValuePosition::withPermitted));
+    }
+
+    /** Returns a class name without the package and the enclosing classes. */
+    static String shortName(String name) {
+        return name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1);
+    }
+
+    /** Returns the type name to write. The subtype of a sealed type has a short name, so that the classes can be moved. */
+    String nameOf(Shape shape) {
+        String name = sealedFamily.size() > 1 && !shape.isAlwaysAllowed() ? shortName(shape.name()) : "";
+        return findByShortName(name) == shape.type() ? name : shape.name();
+    }
+
+    /** Returns the only class of this name among the declared type and its permitted subtypes, or null. */
+    @Nullable
+    Class<?> findByShortName(String name) {
+        List<Class<?>> types = sealedFamily.getOrDefault(name, List.of());
+        return types.size() == 1 ? types.get(0) : null;
     }
 
     DeclaredType declared() {
@@ -75,9 +106,9 @@ final class ValuePosition {
         return new TextOnlyExceptionShape(error.getName() + TextOnlyExceptionShape.TEXT_ONLY, shapes);
     }
 
-    /** Returns the position whose declared type is this class. */
+    /** Returns the position whose declared type is this subtype of the declared type. */
     ValuePosition forClass(Class<?> type) {
-        return shapes.position(type);
+        return shapes.position(declared.narrow(type));
     }
 
     /** Returns the element positions of a container, keyed by their names in error paths. */

@@ -50,6 +50,7 @@ class GeneratedGraphsTest {
         assertThat(new String(values.write(arrived), StandardCharsets.UTF_8))
                 .isEqualTo(new String(json, StandardCharsets.UTF_8));
         assertThat(arrived).usingRecursiveComparison().withStrictTypeChecking().isEqualTo(graph);
+        assertThat(values.write(values.readMigrated(json, tree -> tree))).isEqualTo(json);
     }
 
     private static Thing graph(Random random) {

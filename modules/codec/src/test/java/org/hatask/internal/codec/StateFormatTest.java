@@ -33,5 +33,6 @@ class StateFormatTest {
         Object arrived = values.read(json, null)[0];
 
         SampleValues.assertSame(arrived, value, new String(json, StandardCharsets.UTF_8));
+        SampleValues.assertSame(values.readMigrated(json, tree -> tree)[0], value, "after a migration");
     }
 }

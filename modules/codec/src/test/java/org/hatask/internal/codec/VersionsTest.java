@@ -3,11 +3,20 @@ package org.hatask.internal.codec;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
+import org.springframework.core.ResolvableType;
 
 /**
  * Checks that two versions of an application can read each other's values. Two classes simulate the versions; the test
@@ -50,6 +59,20 @@ class VersionsTest {
     enum NewSide {
         BUY,
         SELL
+    }
+
+    record Labelled(int x, String label) {}
+
+    record Renamed(int left) {}
+
+    sealed interface Before<T> {
+        record Paid<T>(T what) implements Before<T> {}
+    }
+
+    sealed interface After<T> {
+        record Paid<T>(T what) implements After<T> {}
+
+        record Refunded<T>(T what) implements After<T> {}
     }
 
     private final StateFormat format = new StateFormat(1024 * 1024, List.of());
@@ -98,6 +121,90 @@ class VersionsTest {
         assertThat(read.pets).extracting(pet -> pet.name).containsExactly("Rex", "Tom");
         assertThat(read.last).isSameAs(read.pets.get(1));
         assertThat(read.name).isEqualTo("Ada");
+    }
+
+    private Object convert(Object value, Type from, Type to) throws ValueCodecException {
+        byte[] json = format.values(Map.of("value", from), VersionsTest.class).write(value);
+        return format.values(Map.of("value", to), VersionsTest.class).read(json, null)[0];
+    }
+
+    private void assertUnreadable(Object value, Type from, Type to, String message) {
+        assertThatExceptionOfType(ValueCodecException.class)
+                .isThrownBy(() -> convert(value, from, to))
+                .withMessageContaining(message);
+    }
+
+    private static Type generic(Class<?> type, Class<?>... arguments) {
+        return ResolvableType.forClassWithGenerics(type, arguments).getType();
+    }
+
+    @Test
+    void aRenamedFieldIsUnreadable() {
+        assertUnreadable(
+                List.of(new OldPoint(1)),
+                generic(List.class, OldPoint.class),
+                generic(List.class, Renamed.class),
+                "value[0].left is missing");
+    }
+
+    @Test
+    void aRemovedFieldBesideANullFieldIsNoRename() throws Exception {
+        assertThat(read(new NewPoint(1, 2, null), Labelled.class)).isEqualTo(new Labelled(1, null));
+    }
+
+    @Test
+    void aSealedTypeAndItsTypeArgumentCanBeRenamed() throws Exception {
+        assertThat(convert(
+                        new Before.Paid<>(new OldPoint(1)),
+                        generic(Before.class, OldPoint.class),
+                        generic(After.class, Labelled.class)))
+                .isEqualTo(new After.Paid<>(new Labelled(1, null)));
+    }
+
+    @Test
+    void aNewSubtypeIsNotMistakenForOneWithTheSameFields() {
+        assertUnreadable(new After.Refunded<>(1), After.class, Before.class, "has the class Refunded");
+    }
+
+    @Test
+    void aNumberIsReadOnlyIfItKeepsItsDigits() throws Exception {
+        assertThat(convert(7L, long.class, int.class)).isEqualTo(7);
+        assertThat(convert(7, int.class, double.class)).isEqualTo(7.0);
+        assertThat(convert(new BigDecimal("19.90"), BigDecimal.class, float.class))
+                .isEqualTo(19.9f);
+        assertUnreadable(1L << 40, long.class, int.class, "not a valid");
+        assertUnreadable(1.5, double.class, long.class, "not a valid");
+        assertUnreadable(Math.PI, double.class, float.class, "not a valid");
+        assertUnreadable((1L << 53) + 1, long.class, double.class, "not a valid");
+        assertUnreadable(1, int.class, boolean.class, "not a valid");
+    }
+
+    @Test
+    void anotherContainerNeitherLosesNorGainsElements() throws Exception {
+        List<Integer> twice = new ArrayList<>(List.of(1, 1));
+        assertUnreadable(twice, List.class, Set.class, "would be lost");
+        assertUnreadable(twice, List.class, Map.class, "not a valid");
+        assertUnreadable(twice, List.class, Optional.class, "not a valid");
+        assertUnreadable(new HashMap<>(Map.of(1, 2)), Map.class, List.class, "not a valid");
+        assertUnreadable(new HashSet<>(Set.of(OldSide.BUY)), Set.class, EnumSet.class, "not a valid");
+        assertThat(convert(new TreeSet<>(twice), TreeSet.class, Set.class)).isEqualTo(Set.of(1));
+    }
+
+    @Test
+    void aMigrationMayRemoveTheFirstOccurrenceOfASharedObject() throws Exception {
+        NewOwner owner = new NewOwner();
+        owner.pets = List.of(new NewPet());
+        owner.history.add(owner.pets.get(0));
+        owner.last = owner;
+        StateFormat.Values values = format.values(Map.of("value", NewOwner.class), VersionsTest.class);
+
+        NewOwner read = (NewOwner) values.readMigrated(values.write(owner), tree -> {
+            ((Map<?, ?>) tree.get("value")).remove("history");
+            return tree;
+        })[0];
+
+        assertThat(read.pets).extracting(pet -> pet.name).containsExactly("Rex");
+        assertThat(read.last).isSameAs(read);
     }
 
     @Test

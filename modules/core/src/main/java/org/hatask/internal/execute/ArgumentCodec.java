@@ -49,9 +49,10 @@ public interface ArgumentCodec {
      * Deserializes a result of a task that this node lacks, or declares with another result type.
      *
      * @param reader the task that needs the result; its allowed classes apply, together with those that {@code type} declares
+     * @param task the name of the task that has returned the result
      * @throws org.hatask.TaskResultException if the result was lost or does not match the type
      */
-    default @Nullable Object readResultAs(TaskDefinition reader, byte[] json, Class<?> type) {
+    default @Nullable Object readResultAs(TaskDefinition reader, String task, byte[] json, Class<?> type) {
         return readResult(reader, json);
     }
 

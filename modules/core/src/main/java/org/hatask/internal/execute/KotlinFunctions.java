@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import kotlin.reflect.KFunction;
+import kotlin.reflect.jvm.ReflectJvmMapping;
 import org.hatask.OffRole;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +57,24 @@ public final class KotlinFunctions {
     static Type[] parameterTypes(Method method) {
         Type[] types = method.getGenericParameterTypes();
         return isSuspending(method) ? Arrays.copyOf(types, types.length - 1) : types;
+    }
+
+    /** Returns whether a parameter may be null. Without {@code kotlin-reflect}, no parameter of a Kotlin function counts as nullable. */
+    static boolean acceptsNull(Method method, int index) {
+        return KotlinDetector.isKotlinType(method.getDeclaringClass())
+                ? KotlinDetector.isKotlinReflectPresent() && Reflection.isNullable(method, index)
+                : !method.getParameterTypes()[index].isPrimitive();
+    }
+
+    /** Loaded only if {@code kotlin-reflect} is present. */
+    private static final class Reflection {
+
+        static boolean isNullable(Method method, int index) {
+            KFunction<?> function = ReflectJvmMapping.getKotlinFunction(method);
+            // The first parameter is the bean.
+            return function != null
+                    && function.getParameters().get(index + 1).getType().isMarkedNullable();
+        }
     }
 
     /** Returns the result type in the source code; {@code void} for a suspending function that returns {@code Unit}. */

@@ -12,6 +12,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +22,10 @@ import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.hatask.internal.codec.ApplicationBeans;
 import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.codec.StateFormat.Layout;
 import org.hatask.internal.codec.ValueCodecException;
+import org.hatask.spi.TaskMigration;
+import org.hatask.spi.TaskMigration.Kind;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,9 +47,13 @@ public final class StateCodec implements ArgumentCodec {
     /** Matches a class name of any JVM language. */
     private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
 
+    private static final String REMEDY =
+            ". Run a version that can read the value, or convert it in a TaskMigration bean";
+
     private static final JsonFactory JSON = new JsonFactory();
 
     private final StateFormat format;
+    private final Iterable<TaskMigration> migrations;
     private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
 
@@ -61,9 +69,19 @@ public final class StateCodec implements ArgumentCodec {
      * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
      *     the task's method does not declare them
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
+     * @param migrations iterated only when a value cannot be read
      */
-    public StateCodec(int maxMessageSize, Collection<String> packages, ApplicationBeans beans) {
+    public StateCodec(
+            int maxMessageSize,
+            Collection<String> packages,
+            ApplicationBeans beans,
+            Iterable<TaskMigration> migrations) {
         this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
+        this.migrations = migrations;
+    }
+
+    public StateCodec(int maxMessageSize, Collection<String> packages, ApplicationBeans beans) {
+        this(maxMessageSize, packages, beans, List.of());
     }
 
     private TaskFormats formats(TaskDefinition task) {
@@ -82,7 +100,10 @@ public final class StateCodec implements ArgumentCodec {
         error.put("text", String.class);
         error.put("exception", Throwable.class);
         List<Type> signature = signature(task);
-        StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature);
+        StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature)
+                .with(new Layout.Parameters(
+                        !arguments.isEmpty() && parameters[0].isNamePresent(),
+                        index -> KotlinFunctions.acceptsNull(task.method(), index)));
         StateFormat.Values resultFormat =
                 format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature);
         return new TaskFormats(
@@ -105,6 +126,38 @@ public final class StateCodec implements ArgumentCodec {
         return task.resultType() == void.class || task.resultType() == Void.class;
     }
 
+    /** Reads the values as they are, or else as the migrations rewrite them. */
+    private @Nullable Object[] read(String task, Kind kind, StateFormat.Values values, byte[] json) {
+        try {
+            return values.read(json, null);
+        } catch (ValueCodecException e) {
+            String event =
+                    "The " + kind.name().toLowerCase(Locale.ROOT) + " of task " + task + " cannot be deserialized: ";
+            try {
+                if (migrations.iterator().hasNext()) {
+                    return values.readMigrated(json, tree -> migrate(task, kind, tree));
+                }
+            } catch (ValueCodecException remaining) {
+                throw new CodecException(event + remaining.getMessage() + REMEDY, remaining);
+            } catch (RuntimeException failure) {
+                // The message of the failure may contain data.
+                throw new CodecException(
+                        event + e.getMessage() + ", and the migration threw "
+                                + failure.getClass().getName() + REMEDY,
+                        failure);
+            }
+            throw new CodecException(event + e.getMessage() + REMEDY, e);
+        }
+    }
+
+    private Map<String, @Nullable Object> migrate(String task, Kind kind, Map<String, @Nullable Object> stored) {
+        Map<String, @Nullable Object> tree = stored;
+        for (TaskMigration migration : migrations) {
+            tree = new LinkedHashMap<>(migration.migrate(task, kind, tree));
+        }
+        return tree;
+    }
+
     // Arguments
 
     @Override
@@ -122,12 +175,7 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
-        try {
-            return formats(task).arguments().read(json, null);
-        } catch (ValueCodecException e) {
-            throw new CodecException(
-                    "The arguments of task " + task + " do not match its parameters: " + e.getMessage(), e);
-        }
+        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments(), json);
     }
 
     @Override
@@ -172,35 +220,29 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public @Nullable Object readResult(TaskDefinition task, byte[] json) {
-        return readResult(task, json, isVoid(task) ? null : formats(task).result());
+        return readResult(task.name(), json, isVoid(task) ? null : formats(task).result());
     }
 
     @Override
-    public @Nullable Object readResultAs(TaskDefinition reader, byte[] json, Class<?> type) {
+    public @Nullable Object readResultAs(TaskDefinition reader, String task, byte[] json, Class<?> type) {
         return readResult(
-                reader,
+                task,
                 json,
                 format.values(Map.of("result", type), reader.method().getDeclaringClass(), signature(reader)));
     }
 
-    private static @Nullable Object readResult(TaskDefinition task, byte[] json, StateFormat.@Nullable Values result) {
+    private @Nullable Object readResult(String task, byte[] json, StateFormat.@Nullable Values result) {
         if (json.length == 0) {
             return null;
         }
         if (json[0] == '"') {
-            throw new TaskResultException(readLostMessage(json), task.name(), null, null, null);
+            throw new TaskResultException(readLostMessage(json), task, null, null, null);
         }
         try {
-            return result == null ? null : result.read(json, null)[0];
-        } catch (ValueCodecException e) {
+            return result == null ? null : read(task, Kind.RESULT, result, json)[0];
+        } catch (CodecException e) {
             throw new TaskResultException(
-                    "Task " + task
-                            + " was executed and is not retried, but its result cannot be deserialized on this node: "
-                            + e.getMessage() + ".",
-                    task.name(),
-                    null,
-                    null,
-                    e);
+                    "Task " + task + " was executed and is not retried. " + e.getMessage() + ".", task, null, null, e);
         }
     }
 
@@ -217,16 +259,15 @@ public final class StateCodec implements ArgumentCodec {
 
     @Override
     public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
-        try {
-            StateFormat.Values checkpointFormat =
-                    format.values(Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task));
-            return type.cast(checkpointFormat.read(json, null)[0]);
-        } catch (ValueCodecException | ClassCastException e) {
+        StateFormat.Values values = format.values(
+                        Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task))
+                .with(new Layout.Undeclared());
+        Object checkpoint = read(task.name(), Kind.CHECKPOINT, values, json)[0];
+        if (!type.isInstance(checkpoint)) {
             throw new CodecException(
-                    "The checkpoint of task " + task + " cannot be deserialized as " + type.getName() + ": "
-                            + e.getMessage(),
-                    e);
+                    "The checkpoint of task " + task + " cannot be deserialized as " + type.getName(), null);
         }
+        return type.cast(checkpoint);
     }
 
     // Errors

@@ -46,7 +46,8 @@ class ArgumentFuzz {
 
     @DictionaryEntries({
         "{\"id\":\"a\",\"side\":\"BUY\",\"price\":1e3,\"at\":\"2026-01-01T00:00:00Z\",\"size\":[\"1\"],\"legs\":[]}",
-        "[null,1,[],null]",
+        "[null,1,null,null]",
+        "{\"count\":1,\"book\":",
         "{\".ref\":1}",
         "{\".ref\":3,\".type\":0}",
         "{\".type\":\"java.util.TreeMap\",\".value\":[null,",

@@ -134,13 +134,13 @@ class HostileJsonTest {
                     .flatMap(name -> List.of(name + "Aa", name + "BB").stream())
                     .toList();
         }
-        StringBuilder keys = new StringBuilder("[");
+        StringBuilder keys = new StringBuilder("{\".type\":\"java.util.HashMap\",\".value\":[");
         StringBuilder members = new StringBuilder("{");
         names.forEach(name -> keys.append('"').append(name).append("\",1,"));
         names.forEach(name -> members.append('"').append(name).append("\":1,"));
 
-        assertThat(((Map<?, ?>) read("map", keys + "\"end\",1]")[0])).hasSize(names.size() + 1);
-        assertThat(read("leaf", members + "\"count\":7}")).containsExactly(new Leaf(null, 7));
+        assertThat(((Map<?, ?>) read("map", keys + "\"end\",1]}")[0])).hasSize(names.size() + 1);
+        assertThat(read("leaf", members + "\"name\":null,\"count\":7}")).containsExactly(new Leaf(null, 7));
     }
 
     @ParameterizedTest
@@ -178,7 +178,7 @@ class HostileJsonTest {
 
         assertRefused("leaf", gadget, "leaf is not a valid org.hatask.internal.execute.HostileJsonTest$Leaf");
         assertRefused("text", gadget, "");
-        read("leaf", "{\"unknown\":" + gadget + "}");
+        read("leaf", "{\"name\":null,\"count\":1,\"unknown\":" + gadget + "}");
 
         assertThat(gadgetLoaded).isFalse();
     }

@@ -54,7 +54,9 @@ class StateCodecTest {
     void declaredTypesAreNotWritten() {
         byte[] json = codec.writeArguments(book, new Object[] {new Trade("a", null, new ArrayList<>()), 3, null, "b"});
 
-        assertThat(new String(json, StandardCharsets.UTF_8)).isEqualTo("[{\"id\":\"a\",\"parts\":[]},3,null,\"b\"]");
+        assertThat(new String(json, StandardCharsets.UTF_8))
+                .isEqualTo(
+                        "{\"trade\":{\"id\":\"a\",\"at\":null,\"parts\":[]},\"count\":3,\"others\":null,\"nothing\":\"b\"}");
     }
 
     @Test
@@ -104,10 +106,10 @@ class StateCodecTest {
                 "[",
                 "{}",
                 "[]",
-                "[null,3,[]]",
-                "[null,null,[],null]",
-                "[null,3,[],null,1]",
-                "[1,3,[],null]",
+                "[null]",
+                "[null,null,null,null]",
+                "[null,3,null,null,1]",
+                "[1,3,null,null]",
                 "null"
             })
     void argumentsThatDoNotFitAreRefused(String json) {

@@ -156,7 +156,7 @@ public final class StoredBatchResult implements BatchResult {
         } catch (TaskResultException e) {
             if (describesResult(type)) {
                 try {
-                    return codec.readResultAs(then, bytes, type);
+                    return codec.readResultAs(then, registry.currentName(task.task()), bytes, type);
                 } catch (TaskResultException other) {
                     e.addSuppressed(other);
                 }

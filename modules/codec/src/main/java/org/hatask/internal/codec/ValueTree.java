@@ -1,0 +1,162 @@
+package org.hatask.internal.codec;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts one output of {@link StateWriter} to maps and lists for a migration, and back. Loads no class. References and repeated type
+ * names are numbers that an edit would invalidate, so the tree has shared nodes and full names instead. Used by one thread.
+ */
+final class ValueTree {
+
+    private final JsonFactory factory;
+    private final ValuePosition anyValue;
+    private final List<Object> nodesByNumber = new ArrayList<>();
+    private final List<String> typeNames = new ArrayList<>();
+    private final Set<Object> sharedNodes = Collections.newSetFromMap(new IdentityHashMap<>());
+
+    /** The classes of lists and sets are kept outside the tree, so that a migration finds a plain list for each of them. */
+    private final Map<Object, String> collectionTypes = new IdentityHashMap<>();
+
+    private final Map<Object, Integer> writtenNumbers = new IdentityHashMap<>();
+    private int writtenCount;
+
+    ValueTree(JsonFactory factory, Shapes shapes) {
+        this.anyValue = shapes.position(Object.class);
+        this.factory = factory;
+    }
+
+    /** Returns the top-level values under the given names. */
+    Map<String, @Nullable Object> parse(byte[] bytes, List<String> names) throws IOException {
+        Map<String, @Nullable Object> root = new LinkedHashMap<>();
+        nodesByNumber.add(root);
+        try (JsonParser json = factory.createParser(bytes)) {
+            json.nextToken();
+            for (String name : names) {
+                json.nextValue();
+                root.put(name, read(json));
+            }
+        }
+        return root;
+    }
+
+    private @Nullable Object read(JsonParser json) throws IOException {
+        return switch (json.currentToken()) {
+            case START_OBJECT -> readObject(json);
+            case START_ARRAY -> readList(json, new ArrayList<>());
+            case VALUE_STRING -> json.getText();
+            case VALUE_NUMBER_INT -> json.getLongValue();
+            case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
+            case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+            default -> null;
+        };
+    }
+
+    private Object readList(JsonParser json, List<@Nullable Object> list) throws IOException {
+        nodesByNumber.add(list);
+        while (json.nextToken() != JsonToken.END_ARRAY) {
+            list.add(read(json));
+        }
+        return list;
+    }
+
+    private Object readObject(JsonParser json) throws IOException {
+        Map<String, @Nullable Object> members = new LinkedHashMap<>();
+        int number = nodesByNumber.size();
+        nodesByNumber.add(members);
+        while (json.nextValue() != JsonToken.END_OBJECT) {
+            String name = json.currentName();
+            if (name.equals(StateWriter.REFERENCE)) {
+                nodesByNumber.set(number, nodesByNumber.get(json.getIntValue()));
+                sharedNodes.add(nodesByNumber.get(number));
+            } else if (name.equals(StateWriter.TYPE)) {
+                members.put(name, StateReader.readTypeName(json, typeNames));
+            } else if (members.get(StateWriter.TYPE) instanceof String type && isPlainCollection(type)) {
+                List<@Nullable Object> list = new ArrayList<>();
+                nodesByNumber.set(number, list);
+                collectionTypes.put(list, type);
+                readList(json, list);
+                if (type.startsWith(JdkContainers.VIEW) && list.remove(0) instanceof List<?> content) {
+                    // Moves the elements, so that forged references cannot multiply them.
+                    list.addAll(content);
+                    content.clear();
+                }
+            } else {
+                members.put(name, read(json));
+            }
+        }
+        return nodesByNumber.get(number);
+    }
+
+    private static boolean isPlainCollection(String name) {
+        JdkType type = JdkTypes.byName(name);
+        return type != null && Collection.class.isAssignableFrom(type.key()) && !JdkContainers.hasOwnLayout(type.key());
+    }
+
+    byte[] serialize(Map<String, @Nullable Object> root) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = factory.createGenerator(bytes)) {
+            write(json, root);
+        }
+        return bytes.toByteArray();
+    }
+
+    private void write(JsonGenerator json, @Nullable Object node) throws IOException {
+        Integer earlier = sharedNodes.contains(node) ? writtenNumbers.putIfAbsent(node, writtenCount) : null;
+        String type = collectionTypes.get(node);
+        if (earlier != null) {
+            write(json, Map.of(StateWriter.REFERENCE, earlier));
+        } else if (type != null && node instanceof List<?> list) {
+            List<?> content = new ArrayList<>(list);
+            Object value = type.startsWith(JdkContainers.VIEW) ? List.of(content) : content;
+            write(json, Map.of(StateWriter.TYPE, type, StateWriter.VALUE, value));
+        } else if (node instanceof Map<?, ?> members) {
+            writtenCount++;
+            json.writeStartObject();
+            List<?> names = new ArrayList<>(members.keySet());
+            // The reader needs the type first.
+            names.sort(Comparator.comparing(name -> !name.equals(StateWriter.TYPE)));
+            for (Object name : names) {
+                json.writeFieldName(name.toString());
+                write(json, members.get(name));
+            }
+            json.writeEndObject();
+        } else if (node instanceof Collection<?> items) {
+            writtenCount++;
+            json.writeStartArray();
+            for (Object item : items) {
+                write(json, item);
+            }
+            json.writeEndArray();
+        } else {
+            writeScalar(json, node);
+        }
+    }
+
+    private void writeScalar(JsonGenerator json, @Nullable Object node) throws IOException {
+        if (node == null) {
+            json.writeNull();
+        } else if (node instanceof Enum<?> constant) {
+            json.writeString(constant.name());
+        } else if (anyValue.shape(node.getClass()) instanceof ScalarShape<?> scalar) {
+            scalar.write(json, node);
+        } else {
+            throw new ValueCodecException(
+                    "the tree contains a " + node.getClass().getName() + " instead of a map of its fields");
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package org.hatask.internal.execute;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import java.math.BigDecimal;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.hatask.HaTask;
+import org.hatask.TaskResultException;
+import org.hatask.spi.TaskMigration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Writes values for one declaration of a task and reads them for another, as the store and a direct call do. */
+class ChangedValuesTest {
+
+    record Price(long cents) {}
+
+    record Cost(long cents) {}
+
+    record Amount(long value) {}
+
+    static class Versions {
+        @HaTask
+        public void move(long from, long to) {}
+
+        @HaTask
+        public void swapped(long to, long from) {}
+
+        @HaTask
+        public void renamed(long source, long target) {}
+
+        @HaTask
+        public void noted(String note, long from, long to) {}
+
+        @HaTask
+        public void optional(long from, long to, Optional<String> note) {}
+
+        @HaTask
+        public void flagged(long from, long to, boolean urgent) {}
+
+        @HaTask
+        public void shifted(long to, Long fee) {}
+
+        @HaTask
+        public Price order(double price, List<String> tags) {
+            return null;
+        }
+
+        @HaTask
+        public Amount exactOrder(BigDecimal price, Set<String> tags) {
+            return null;
+        }
+
+        @HaTask
+        public void any(Object value) {}
+    }
+
+    private final List<TaskMigration> migrations = new ArrayList<>();
+    private final StateCodec codec = new StateCodec(1024 * 1024, List.of(), value -> false, migrations);
+
+    @Test
+    void parametersAreMatchedByNameAndThenByPosition() {
+        assertThat(call("move", "swapped", 1L, 2L)).containsExactly(2L, 1L);
+        assertThat(call("move", "renamed", 1L, 2L)).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void aNewParameterMustAcceptNull() {
+        assertThat(call("move", "noted", 1L, 2L)).containsExactly(null, 1L, 2L);
+        assertThat(call("move", "optional", 1L, 2L)).containsExactly(1L, 2L, Optional.empty());
+        assertUnreadable(() -> call("move", "flagged", 1L, 2L), "urgent is missing");
+    }
+
+    @Test
+    void anArgumentIsDroppedOnlyIfItIsNull() {
+        assertThat(call("noted", "move", null, 1L, 2L)).containsExactly(1L, 2L);
+        assertUnreadable(() -> call("noted", "move", "s3cret", 1L, 2L), "note is not declared");
+        assertUnreadable(() -> call("move", "shifted", 1L, 2L), "from is not declared");
+    }
+
+    @Test
+    void argumentsWithoutNamesAreMatchedByPosition() {
+        assertThat(read("shifted", "[1]")).containsExactly(1L, null);
+        assertUnreadable(() -> read("move", "[1,2,null]"), "value 3 is not declared");
+
+        migrate(stored -> stored.remove("arg0"));
+        assertThat(read("move", "[1,2,3]")).containsExactly(2L, 3L);
+    }
+
+    @Test
+    void aCheckpointIsReadAsTheRequestedClass() {
+        byte[] json = codec.writeCheckpoint(task("move"), new Price(1999));
+        byte[] moved = new String(json, UTF_8).replace("org.hatask", "com.gone").getBytes(UTF_8);
+
+        assertThat(codec.readCheckpoint(task("move"), json, Cost.class)).isEqualTo(new Cost(1999));
+        assertThat(codec.readCheckpoint(task("move"), moved, Cost.class)).isEqualTo(new Cost(1999));
+        assertUnreadable(() -> codec.readCheckpoint(task("move"), json, Amount.class), "checkpoint.value");
+    }
+
+    @Test
+    void migrationsConvertTypesOneAfterAnother() {
+        assertUnreadable(() -> call("order", "exactOrder", 19.99, List.of("a")), "price is not a valid");
+        migrate(stored -> stored.put("price", BigDecimal.valueOf((Double) stored.get("price"))));
+        assertUnreadable(() -> call("order", "exactOrder", 19.99, List.of("a")), "tags is not a valid");
+        migrate(stored -> stored.put("tags", new LinkedHashSet<>((List<?>) stored.get("tags"))));
+
+        for (List<String> tags :
+                List.of(List.of("a", "a"), new ArrayList<>(List.of("a")), Collections.singletonList("a"))) {
+            assertThat(call("order", "exactOrder", 19.99, tags)).containsExactly(new BigDecimal("19.99"), Set.of("a"));
+        }
+    }
+
+    @Test
+    void resultsAndCheckpointsAreMigrated() {
+        byte[] result = codec.writeResult(task("order"), new Price(1999));
+        byte[] checkpoint = codec.writeCheckpoint(task("order"), new Price(7));
+        assertThatExceptionOfType(TaskResultException.class)
+                .isThrownBy(() -> codec.readResult(task("exactOrder"), result))
+                .withCauseInstanceOf(CodecException.class);
+
+        migrations.add((task, kind, stored) -> {
+            assertThat(task).isEqualTo("bean.exactOrder");
+            String key = kind == TaskMigration.Kind.RESULT ? "result" : "checkpoint";
+            return Map.of(key, Map.of("value", ((Map<?, ?>) stored.get(key)).get("cents")));
+        });
+
+        assertThat(codec.readResult(task("exactOrder"), result)).isEqualTo(new Amount(1999));
+        assertThat(codec.readCheckpoint(task("exactOrder"), checkpoint, Amount.class))
+                .isEqualTo(new Amount(7));
+    }
+
+    @Test
+    void aFailingMigrationAffectsOnlyUnreadableValues() {
+        migrate(stored -> {
+            throw new IllegalStateException("s3cret");
+        });
+
+        assertThat(call("move", "move", 1L, 2L)).containsExactly(1L, 2L);
+        assertUnreadable(() -> call("move", "flagged", 1L, 2L), "threw java.lang.IllegalStateException");
+    }
+
+    @Test
+    void aMigrationCanNameOnlyAllowedClasses() {
+        String json = "{'value':{'.type':'com.gone.Price','cents':1}}";
+        assertUnreadable(() -> read("any", json), "value has the class com.gone.Price");
+
+        migrate(stored -> stored.put("value", Map.of("cents", 1, ".type", Price.class.getName())));
+        assertThat(read("any", json)).containsExactly(new Price(1));
+
+        migrate(stored -> stored.put("value", Map.of(".type", "org.springframework.util.StopWatch")));
+        assertUnreadable(() -> read("any", json), "not allowed");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"", "7", "{'other':1,'more':", "[{'.ref':9}]", "[{'.type':'org.springframework.util.StopWatch'}]"
+            })
+    void corruptArgumentsStayUnreadableAfterAMigration(String json) {
+        migrate(stored -> {});
+
+        assertUnreadable(() -> read("any", json), "bean.any");
+    }
+
+    private void migrate(Consumer<Map<String, Object>> edit) {
+        migrations.add((task, kind, stored) -> {
+            edit.accept(stored);
+            return stored;
+        });
+    }
+
+    private Object[] call(String writer, String reader, Object... arguments) {
+        return codec.readArguments(task(reader), codec.writeArguments(task(writer), arguments));
+    }
+
+    private Object[] read(String reader, String json) {
+        return codec.readArguments(task(reader), json.replace('\'', '"').getBytes(UTF_8));
+    }
+
+    private static TaskDefinition task(String name) {
+        return Tasks.of(Versions.class, name);
+    }
+
+    private static void assertUnreadable(ThrowingCallable read, String reason) {
+        assertThatExceptionOfType(CodecException.class)
+                .isThrownBy(read)
+                .withMessageContainingAll(reason, "TaskMigration")
+                .withMessageNotContaining("s3cret");
+    }
+}
