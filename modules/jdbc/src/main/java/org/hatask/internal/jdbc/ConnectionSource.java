@@ -1,11 +1,16 @@
 package org.hatask.internal.jdbc;
 
+import java.lang.ref.WeakReference;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.WeakHashMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -19,10 +24,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.util.ClassUtils;
 
 /**
- * Opens HA Task's own connections to the database of an application's data source. With its own connections, HA Task
- * keeps working while the application's pool is exhausted. If the data source is a HikariCP pool, the connections are
- * opened with the pool's settings and do not count towards its size. The settings of other data sources are unknown, so
- * their connections are <em>borrowed</em>: taken from the data source in the usual way. Thread-safe.
+ * Provides HA Task's connections to the database of an application's data source. If the data source is a HikariCP
+ * pool, they come from an {@link OwnPool}, so HA Task keeps working while the application's pool is exhausted. The
+ * settings of other data sources are unknown, so their connections are <em>borrowed</em>: taken from the data source in
+ * the usual way. Thread-safe; the lock of this object guards the pool and its size.
  */
 public final class ConnectionSource {
 
@@ -31,78 +36,163 @@ public final class ConnectionSource {
     private static final boolean HIKARI_PRESENT =
             ClassUtils.isPresent("com.zaxxer.hikari.util.Credentials", ConnectionSource.class.getClassLoader());
 
-    private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(10);
+    static final Duration ACQUIRE_TIMEOUT = Duration.ofSeconds(10);
+
+    private static final Map<DataSource, WeakReference<ConnectionSource>> SOURCES = new WeakHashMap<>();
 
     private final DataSource dataSource;
-    private final String name;
-
-    /** Chosen when the first connection is opened. Threads that choose concurrently get the same result. */
-    private volatile @Nullable ConnectionRoute route;
+    private volatile @Nullable Route route;
+    private volatile @Nullable String lastBorrowedServer;
+    private @Nullable OwnPool pool;
+    private int size;
 
     /**
      * How connections are obtained.
      *
-     * @param hikari opens direct connections; null if connections are borrowed from the data source
+     * @param target the result of {@link #target} for which the route was chosen
+     * @param hikari opens direct connections; null if connections are borrowed
      */
-    private record ConnectionRoute(@Nullable HikariConnector hikari) {}
+    private record Route(
+            @Nullable DataSource target, @Nullable HikariConnector hikari) {}
 
-    /** Creates a source. The name identifies the data source in messages. */
-    public ConnectionSource(DataSource dataSource, String name) {
+    private ConnectionSource(DataSource dataSource) {
         this.dataSource = dataSource;
-        this.name = name;
     }
 
-    /**
-     * Opens a connection on a new thread. The extra thread bounds the wait for an unresponsive server, and hides the
-     * caller's thread-local state from the data source: its transaction, and the lookup key of a routing data source.
-     */
-    DedicatedConnection open() throws SQLException, InterruptedException {
-        CompletableFuture<DedicatedConnection> opened = new CompletableFuture<>();
-        EngineThreads.create("ha-jdbc-connect", () -> openInto(opened)).start();
-        try {
-            return opened.get(OPEN_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
-        } catch (ExecutionException e) {
-            throw e.getCause() instanceof SQLException cause
-                    ? cause
-                    : new SQLException("Opening a database connection failed: " + e.getCause(), "08001", e.getCause());
-        } catch (TimeoutException e) {
-            opened.thenAccept(DedicatedConnection::close);
-            throw new SQLTimeoutException(
-                    "Data source " + name + " did not provide a connection within " + Durations.format(OPEN_TIMEOUT),
-                    "08001");
-        } catch (InterruptedException e) {
-            opened.thenAccept(DedicatedConnection::close);
-            throw e;
+    /** Returns the one source of a data source. Coordination, tasks and fences thus change their database together. */
+    public static synchronized ConnectionSource of(DataSource dataSource) {
+        WeakReference<ConnectionSource> known = SOURCES.get(dataSource);
+        ConnectionSource source = known == null ? null : known.get();
+        if (source == null) {
+            source = new ConnectionSource(dataSource);
+            SOURCES.put(dataSource, new WeakReference<>(source));
+        }
+        return source;
+    }
+
+    /** Adds or subtracts a quota. The pool is closed with the last quota. */
+    synchronized void resize(int difference) {
+        size += difference;
+        if (pool != null && size > 0) {
+            pool.resize(size);
+        } else if (pool != null) {
+            pool.close();
+            pool = null;
         }
     }
 
-    private void openInto(CompletableFuture<DedicatedConnection> opened) {
-        try {
-            HikariConnector hikari = route().hikari();
-            opened.complete(DedicatedConnection.of(hikari == null ? dataSource.getConnection() : hikari.open()));
-        } catch (SQLException | RuntimeException | Error e) {
-            opened.completeExceptionally(e);
+    /** Returns the pool for the application's current database, or null if the caller must borrow a connection. */
+    @Nullable
+    OwnPool ownPool() throws SQLException, InterruptedException {
+        if (!hasRouteTo(target())) {
+            await(inBackground(this::chooseRoute));
+        }
+        synchronized (this) {
+            HikariConnector hikari = Objects.requireNonNull(route).hikari();
+            if (hikari == null) {
+                return null;
+            }
+            if (pool == null) {
+                pool = new OwnPool(hikari, size);
+            }
+            pool.follow(hikari);
+            return pool;
         }
     }
 
-    private ConnectionRoute route() throws SQLException {
-        ConnectionRoute cached = route;
-        if (cached != null && (cached.hikari() == null || cached.hikari().isBehind(dataSource))) {
-            return cached;
+    /** Returns the HikariCP pool to which the data source delegates on this thread, if any. */
+    private @Nullable DataSource target() {
+        return HIKARI_PRESENT ? HikariConnector.poolBehind(dataSource) : null;
+    }
+
+    private boolean hasRouteTo(@Nullable DataSource target) {
+        Route current = route;
+        return current != null && current.target() == target;
+    }
+
+    /** Chooses the route for the current target, and returns whether the route has changed. */
+    private boolean chooseRoute() throws SQLException {
+        DataSource target = target();
+        if (hasRouteTo(target)) {
+            return false;
         }
-        HikariConnector hikari = HIKARI_PRESENT ? HikariConnector.of(dataSource) : null;
-        if (hikari == null || !hikari.isPool(dataSource) && !reachesSameTables(hikari)) {
+        HikariConnector hikari = target == null ? null : HikariConnector.of(target);
+        if (hikari == null || target != dataSource && !reachesSameTables(hikari)) {
             log.info(
-                    "HA Task cannot open its own connections with the settings of data source {} ({}), so it "
+                    "HA Task cannot open its own connections with the settings of the data source {}, so it "
                             + "borrows up to three connections and keeps them. If the data source is a pool, add three "
                             + "connections to its size",
-                    name,
                     dataSource.getClass().getName());
             hikari = null;
         }
-        cached = new ConnectionRoute(hikari);
-        route = cached;
-        return cached;
+        if (target != target()) {
+            return chooseRoute();
+        }
+        synchronized (this) {
+            // Another thread may have been faster. A second connector would replace the connections of the first.
+            if (hasRouteTo(target)) {
+                return false;
+            }
+            route = new Route(target, hikari);
+            return true;
+        }
+    }
+
+    CompletableFuture<DedicatedConnection> borrow() {
+        return inBackground(() -> {
+            DedicatedConnection connection = DedicatedConnection.borrowed(dataSource.getConnection());
+            lastBorrowedServer = connection.server();
+            return connection;
+        });
+    }
+
+    /** Returns whether a borrowed connection leads to the same server as the most recent one. */
+    boolean isCurrent(DedicatedConnection borrowed) {
+        return borrowed.server().equals(lastBorrowedServer);
+    }
+
+    /**
+     * Runs the work on a new thread. The extra thread bounds the wait for an unresponsive server, and hides the
+     * caller's thread-local state from the data source: its transaction, and the lookup key of a routing data source.
+     */
+    static <T> CompletableFuture<T> inBackground(Callable<T> work) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        Runnable complete = () -> {
+            try {
+                result.complete(work.call());
+            } catch (Exception | Error e) {
+                result.completeExceptionally(e);
+            }
+        };
+        EngineThreads.create("ha-jdbc-connect", complete).start();
+        return result;
+    }
+
+    /** Waits for background work. Closes a connection that arrives too late. */
+    static <T> T await(CompletableFuture<T> result) throws SQLException, InterruptedException {
+        try {
+            return result.get(ACQUIRE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (ExecutionException e) {
+            throw noConnection(e.getCause());
+        } catch (TimeoutException | InterruptedException e) {
+            result.thenAccept(late -> {
+                if (late instanceof DedicatedConnection connection) {
+                    connection.close();
+                }
+            });
+            if (e instanceof InterruptedException interrupted) {
+                throw interrupted;
+            }
+            throw noConnection(null);
+        }
+    }
+
+    /** Replaces the SQL state of the cause, because MySQL reports some refused logins like a missing table. */
+    static SQLException noConnection(@Nullable Throwable cause) {
+        String message = cause == null
+                ? "No database connection became available within " + Durations.format(ACQUIRE_TIMEOUT)
+                : "Opening a database connection failed: " + SqlStates.describe(cause);
+        return new SQLTransientConnectionException(message, "08001", cause);
     }
 
     /** Compares a wrapped connection with a direct one, because a wrapper may switch the schema. */
@@ -122,7 +212,7 @@ public final class ConnectionSource {
      * opened.
      */
     public boolean borrowsFromApplication() {
-        ConnectionRoute cached = route;
+        Route cached = route;
         return cached != null && cached.hikari() == null;
     }
 }

@@ -20,7 +20,7 @@ public final class DedicatedConnection {
 
     private static final Logger log = LoggerFactory.getLogger(DedicatedConnection.class);
 
-    private static final int VALIDATION_SECONDS = 2;
+    static final Duration VALIDATION_TIMEOUT = Duration.ofSeconds(2);
 
     /**
      * The idle timeout of a transaction. The value is shorter than the default worker lease, so that the locks of a
@@ -32,6 +32,8 @@ public final class DedicatedConnection {
 
     private final Connection connection;
     private final Database database;
+    private final boolean borrowed;
+    private String server = "";
 
     /** Restores the driver's settings, last change first, before a borrowed connection returns to its pool. */
     private final Deque<SqlCallback.Action> settingRestorers = new ArrayDeque<>();
@@ -44,15 +46,24 @@ public final class DedicatedConnection {
 
     private boolean supportsNetworkTimeout = true;
 
-    private DedicatedConnection(Connection connection, Database database) {
+    private DedicatedConnection(Connection connection, Database database, boolean borrowed) {
         this.connection = connection;
         this.database = database;
+        this.borrowed = borrowed;
+    }
+
+    static DedicatedConnection own(Connection connection) throws SQLException {
+        return of(connection, false);
+    }
+
+    static DedicatedConnection borrowed(Connection connection) throws SQLException {
+        return of(connection, true);
     }
 
     /** Wraps the connection and takes ownership. Closes the connection on failure. */
-    static DedicatedConnection of(Connection connection) throws SQLException {
+    private static DedicatedConnection of(Connection connection, boolean borrowed) throws SQLException {
         try {
-            DedicatedConnection dedicated = new DedicatedConnection(connection, Database.of(connection));
+            DedicatedConnection dedicated = new DedicatedConnection(connection, Database.of(connection), borrowed);
             dedicated.prepare();
             return dedicated;
         } catch (SQLException | RuntimeException e) {
@@ -67,11 +78,14 @@ public final class DedicatedConnection {
             settingRestorers.push(() -> connection.setAutoCommit(false));
         }
         if (database == Database.MYSQL) {
-            try (Statement statement = connection.createStatement();
-                    ResultSet row = statement.executeQuery("SELECT @@wait_timeout")) {
-                row.next();
-                waitTimeoutSeconds = row.getLong(1);
-            }
+            waitTimeoutSeconds = Long.parseLong(query("SELECT @@wait_timeout"));
+        }
+        // The parameters may contain credentials that rotate.
+        server = String.valueOf(connection.getMetaData().getURL()).replaceFirst("[?].*", "");
+        if (!borrowed && database == Database.POSTGRESQL) {
+            server += query("SELECT pg_postmaster_start_time()");
+        } else if (!borrowed && database == Database.MYSQL) {
+            server += query("SELECT CONCAT_WS(':', @@hostname, @@port, @@server_id)");
         }
         int isolation = connection.getTransactionIsolation();
         readCommitted = isolation == Connection.TRANSACTION_READ_COMMITTED;
@@ -89,6 +103,24 @@ public final class DedicatedConnection {
             log.debug("The JDBC driver does not support a network timeout", e);
             supportsNetworkTimeout = false;
         }
+    }
+
+    private String query(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(sql)) {
+            row.next();
+            return row.getString(1);
+        }
+    }
+
+    /** Identifies the server; for a borrowed connection only by its URL. The text may contain credentials. */
+    public String server() {
+        return server;
+    }
+
+    /** Returns whether the connection belongs to the application's pool. */
+    public boolean isBorrowed() {
+        return borrowed;
     }
 
     public Connection jdbc() {
@@ -177,7 +209,7 @@ public final class DedicatedConnection {
     /** Checks the connection with a round trip. */
     boolean isValid() {
         try {
-            return connection.isValid(VALIDATION_SECONDS);
+            return connection.isValid((int) VALIDATION_TIMEOUT.toSeconds());
         } catch (SQLException e) {
             return false;
         }

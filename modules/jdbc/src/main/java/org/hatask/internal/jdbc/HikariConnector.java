@@ -3,16 +3,22 @@ package org.hatask.internal.jdbc;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
-import com.zaxxer.hikari.util.DriverDataSource;
-import com.zaxxer.hikari.util.PropertyElf;
-import com.zaxxer.hikari.util.UtilityElf;
 import java.lang.reflect.Method;
 import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.Objects;
+import java.util.Properties;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.jdbc.datasource.SimpleDriverDataSource;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
@@ -26,63 +32,108 @@ final class HikariConnector {
     private static final @Nullable Method CREDENTIALS_PROVIDER =
             ClassUtils.getMethodIfAvailable(HikariConfig.class, "getCredentialsProvider");
 
+    /** The default of {@code connectTimeout}, which applies to each host of a URL. */
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(3);
+
     private final HikariDataSource pool;
 
     /** The unpooled data source from which the pool gets its connections. */
     private final DataSource driver;
+
+    /** One of the pool's physical connections, which is observed and never used. Guarded by this object. */
+    private @Nullable CompletableFuture<Connection> sample;
 
     private HikariConnector(HikariDataSource pool, DataSource driver) {
         this.pool = pool;
         this.driver = driver;
     }
 
-    /**
-     * Returns a connector for the HikariCP pool behind the data source. Returns null if there is no such pool, or if
-     * the pool gets its connections from JNDI.
-     */
-    static @Nullable HikariConnector of(DataSource dataSource) {
-        HikariDataSource pool = poolBehind(dataSource);
-        if (pool == null) {
-            return null;
-        }
+    /** Returns a connector for a result of {@link #poolBehind}, or null if the pool gets its connections from JNDI. */
+    static @Nullable HikariConnector of(DataSource target) throws SQLException {
+        HikariDataSource pool = (HikariDataSource) target;
         DataSource driver = driverOf(pool);
         return driver == null ? null : new HikariConnector(pool, driver);
     }
 
-    private static @Nullable HikariDataSource poolBehind(DataSource dataSource) {
+    static @Nullable DataSource poolBehind(DataSource dataSource) {
         try {
             return dataSource.isWrapperFor(HikariDataSource.class) ? dataSource.unwrap(HikariDataSource.class) : null;
-        } catch (SQLException | UnsupportedOperationException e) {
-            return null; // Some data sources do not support unwrapping.
+        } catch (SQLException | RuntimeException e) {
+            return null; // Some data sources do not support unwrapping, and a router may reject the caller's key.
         }
     }
 
-    private static @Nullable DataSource driverOf(HikariConfig pool) {
+    private static @Nullable DataSource driverOf(HikariDataSource pool) throws SQLException {
         if (pool.getDataSource() != null) {
             return pool.getDataSource();
         }
         if (pool.getDataSourceClassName() != null) {
-            DataSource driver = UtilityElf.createInstance(pool.getDataSourceClassName(), DataSource.class);
-            PropertyElf.setTargetFromProperties(driver, pool.getDataSourceProperties());
-            return driver;
+            // The pool creates its data source when it starts.
+            pool.getConnection().close();
+            return (DataSource) pool.unwrap(ClassUtils.resolveClassName(pool.getDataSourceClassName(), null));
         }
-        return pool.getJdbcUrl() == null
-                ? null
-                : new DriverDataSource(
-                        pool.getJdbcUrl(), pool.getDriverClassName(), pool.getDataSourceProperties(), null, null);
-    }
-
-    /** Returns whether the data source is the pool itself, without a wrapper. */
-    boolean isPool(DataSource dataSource) {
-        return dataSource == pool;
+        String url = pool.getJdbcUrl();
+        if (url == null) {
+            return null;
+        }
+        Properties properties = new Properties();
+        pool.getDataSourceProperties().forEach((name, value) -> properties.put(name, value.toString()));
+        Driver driver = pool.getDriverClassName() == null
+                ? DriverManager.getDriver(url)
+                : (Driver) BeanUtils.instantiateClass(ClassUtils.resolveClassName(pool.getDriverClassName(), null));
+        if (url.contains(":postgresql:")) {
+            properties.putIfAbsent("cancelSignalTimeout", "1");
+            url = withTimeouts(url, properties, CONNECT_TIMEOUT.toSeconds());
+        } else if (url.contains(":mysql:") || url.contains(":mariadb:")) {
+            url = withTimeouts(url, properties, CONNECT_TIMEOUT.toMillis());
+        }
+        return new SimpleDriverDataSource(driver, url, properties);
     }
 
     /**
-     * Returns whether the data source still delegates to this pool. A routing data source or a refreshed bean may
-     * switch to another pool after a failover.
+     * Applies the timeout for connecting also to the login, so that the driver skips a host that never responds. The
+     * application's {@code socketTimeout} is replaced, because each statement of HA Task sets its own.
      */
-    boolean isBehind(DataSource dataSource) {
-        return poolBehind(dataSource) == pool;
+    private static String withTimeouts(String url, Properties properties, long defaultTimeout) {
+        Matcher inUrl = Pattern.compile("[?&]connectTimeout=(\\d+)").matcher(url);
+        String timeout =
+                inUrl.find() ? inUrl.group(1) : properties.getProperty("connectTimeout", Long.toString(defaultTimeout));
+        properties.setProperty("connectTimeout", timeout);
+        properties.setProperty("socketTimeout", timeout);
+        return url.replaceAll("(?<=[?&]socketTimeout=)\\d+", timeout);
+    }
+
+    /**
+     * Checks whether the pool has closed the sampled connection, because HikariCP has no listener for evictions. If so,
+     * runs the action in the background as soon as the pool provides connections again.
+     */
+    synchronized void checkEviction(Runnable action) throws SQLException {
+        if (!pool.isRunning()) {
+            return;
+        }
+        if (sample == null) {
+            sample = takeSample(() -> {});
+        } else if (sample.isDone()
+                && (sample.isCompletedExceptionally() || sample.join().isClosed())) {
+            sample = takeSample(action);
+        }
+    }
+
+    private CompletableFuture<Connection> takeSample(Runnable then) {
+        return ConnectionSource.inBackground(() -> {
+            try (Connection pooled = pool.getConnection()) {
+                then.run();
+                return pooled.unwrap(Connection.class);
+            }
+        });
+    }
+
+    long maxLifetimeMillis() {
+        return pool.getMaxLifetime();
+    }
+
+    boolean hasIdleConnection() {
+        return pool.isRunning() && pool.getHikariPoolMXBean().getIdleConnections() > 0;
     }
 
     /** Opens a connection to the same catalog and schema as the pool's connections. */

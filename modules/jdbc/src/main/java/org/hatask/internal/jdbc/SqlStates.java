@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc;
 import java.sql.SQLException;
 import java.sql.SQLTimeoutException;
 import java.util.Set;
+import org.springframework.core.NestedExceptionUtils;
 
 /** Classifies the errors of the supported databases. */
 public final class SqlStates {
@@ -15,6 +16,9 @@ public final class SqlStates {
      * vendor codes and the unspecific SQL state HY000.
      */
     private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, 1836);
+
+    /** The codes of MySQL and MariaDB for the connection limits of the server and of a user. */
+    private static final Set<Integer> SERVER_FULL_CODES = Set.of(1040, 1203, 1226);
 
     private static final String QUERY_CANCELED = "57014";
     private static final String LOCK_NOT_AVAILABLE = "55P03";
@@ -37,6 +41,17 @@ public final class SqlStates {
     /** Returns whether a write was rejected because the session or the server is read-only. Nothing was written. */
     public static boolean isReadOnly(SQLException e) {
         return "25006".equals(e.getSQLState()) || READ_ONLY_CODES.contains(e.getErrorCode());
+    }
+
+    static boolean isServerFull(SQLException e) {
+        return "53300".equals(e.getSQLState()) || SERVER_FULL_CODES.contains(e.getErrorCode());
+    }
+
+    /** Returns the message with the root cause, because drivers use one message for all network errors. */
+    public static String describe(Throwable error) {
+        String message = String.valueOf(error.getMessage());
+        Throwable root = NestedExceptionUtils.getMostSpecificCause(error);
+        return message.contains(String.valueOf(root.getMessage())) ? message : message + " (" + root + ")";
     }
 
     static boolean isMissingTable(SQLException e) {

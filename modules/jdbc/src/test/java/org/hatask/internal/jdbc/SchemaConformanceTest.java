@@ -166,7 +166,7 @@ abstract class SchemaConformanceTest {
     private void start(DataSource source, Schema schema) throws SQLException {
         try (Connection connection = source.getConnection()) {
             schema.ensure(
-                    DedicatedConnection.of(connection),
+                    DedicatedConnection.own(connection),
                     schema.tables(database).stream()
                             .map(table -> "SELECT 1 FROM " + table)
                             .toList());

@@ -34,6 +34,7 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
 import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.coordination.CoordinationTables.VersionProbe;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.supervision.Timeouts;
@@ -272,7 +273,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     private void onStatementFailed(Throwable error) {
         String text = "a coordination statement failed in the database at " + settings.address() + " (data source "
-                + settings.dataSourceName() + "): " + error.getMessage();
+                + settings.dataSourceName() + "): " + SqlStates.describe(error);
         if (problems.show(PROBLEM_KEY, text)) {
             Throwable unexpected = error instanceof SQLException ? null : error;
             log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text, unexpected);

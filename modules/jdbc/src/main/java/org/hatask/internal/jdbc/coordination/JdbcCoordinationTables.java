@@ -13,7 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.coordination.StoreContents;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
@@ -38,7 +38,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
             "SELECT cluster, revision, signed_at, records FROM {clusters}",
             "SELECT id, cluster, node_id, expires_at FROM {sessions}");
 
-    private final ConnectionPool pool;
+    private final ConnectionQuota pool;
     private final JdbcCoordinationSettings settings;
     private final int timeoutSeconds;
 
@@ -49,8 +49,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     private @Nullable SqlDialect dialect;
 
     JdbcCoordinationTables(DataSource dataSource, JdbcCoordinationSettings settings) {
-        this.pool = new ConnectionPool(
-                new ConnectionSource(dataSource, settings.dataSourceName()), 1, ConnectionPool.BorrowPolicy.RESERVED);
+        this.pool = new ConnectionQuota(ConnectionSource.of(dataSource), 1, ConnectionQuota.BorrowPolicy.RESERVED);
         this.settings = settings;
         // A statement that hangs must leave time for another one before the session expires.
         this.timeoutSeconds =

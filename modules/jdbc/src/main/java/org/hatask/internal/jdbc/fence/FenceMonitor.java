@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.fence.LockState.FenceWriter;
@@ -76,7 +76,7 @@ final class FenceMonitor {
     private boolean inspecting;
 
     /** Holds the connection for inspections, which stays open only while a fence needs them. */
-    private @Nullable ConnectionPool pool;
+    private @Nullable ConnectionQuota pool;
 
     FenceMonitor(ConnectionSource source, String table, Duration tick) {
         this.source = source;
@@ -93,7 +93,7 @@ final class FenceMonitor {
      */
     void prepare() {
         threads.execute(() -> {
-            try (ConnectionPool first = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+            try (ConnectionQuota first = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
                 first.execute(NETWORK_TIMEOUT, DedicatedConnection::database);
             } catch (SQLException e) {
                 log.debug("Opening a connection to the fence table {} failed", table, e);
@@ -142,7 +142,7 @@ final class FenceMonitor {
         } catch (RuntimeException | Error e) {
             log.error("Checking the writers of the fence table {} failed; the check is repeated", table, e);
         } finally {
-            ConnectionPool unused = finishTick();
+            ConnectionQuota unused = finishTick();
             if (unused != null) {
                 unused.close();
             }
@@ -153,7 +153,7 @@ final class FenceMonitor {
      * Schedules the next tick if one is needed. Returns the pool to close if no fence needs an inspection, otherwise
      * null.
      */
-    private synchronized @Nullable ConnectionPool finishTick() {
+    private synchronized @Nullable ConnectionQuota finishTick() {
         ticking = false;
         if (fences.values().stream().anyMatch(fence -> !fence.waiters.isEmpty() || fence.blocked != null)) {
             scheduleTick();
@@ -161,7 +161,7 @@ final class FenceMonitor {
         if (fences.values().stream().anyMatch(this::needsInspection)) {
             return null;
         }
-        ConnectionPool unused = pool;
+        ConnectionQuota unused = pool;
         pool = null;
         return unused;
     }
@@ -202,8 +202,8 @@ final class FenceMonitor {
             }
         }
         if (!due.isEmpty() && !inspecting) {
-            ConnectionPool open =
-                    pool != null ? pool : new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND);
+            ConnectionQuota open =
+                    pool != null ? pool : new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND);
             pool = open;
             threads.execute(() -> inspect(open, due));
             inspecting = true;
@@ -212,7 +212,7 @@ final class FenceMonitor {
     }
 
     /** Inspects the locks of the due fences. The map has the waiting epoch of each fence. */
-    private void inspect(ConnectionPool connections, Map<FenceState, Long> due) {
+    private void inspect(ConnectionQuota connections, Map<FenceState, Long> due) {
         try {
             for (FenceState fence : List.copyOf(due.keySet())) {
                 long epoch = Objects.requireNonNull(due.get(fence));

@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.SqlSession;
@@ -59,7 +59,7 @@ final class FormerFences {
             return;
         }
         lock(name, isDurableTask);
-        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+        try (ConnectionQuota pool = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
             if (!floors.equals(raisedFloors.get(name))) {
                 pool.execute(NETWORK_TIMEOUT, connection -> raiseRows(connection, name, floors, isDurableTask));
             }

@@ -12,7 +12,7 @@ import javax.sql.DataSource;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
@@ -95,7 +95,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
         this.defaultName = requireName(defaultName);
         this.schema = schema;
         this.standaloneEpoch = standaloneEpoch;
-        this.source = new ConnectionSource(dataSource, DATA_SOURCE_NAME);
+        this.source = ConnectionSource.of(dataSource);
         this.monitor = new FenceMonitor(source, table, tick);
         this.formerFences = new FormerFences(source, table, monitor);
     }
@@ -209,7 +209,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     public void afterPropertiesSet() {
         // Uses a separate connection, because creating a table would commit a transaction in which this bean is created
         // lazily.
-        try (ConnectionPool pool = new ConnectionPool(source, 1, ConnectionPool.BorrowPolicy.ON_DEMAND)) {
+        try (ConnectionQuota pool = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
             // Starts the application's pool, because an in-memory database disappears with its last connection.
             dataSource.getConnection().close();
             pool.execute(CHECK_TIMEOUT, connection -> {

@@ -45,7 +45,7 @@ final class ApplicationTransaction {
     private final TaskStoreConnections connections;
     private final JdbcStoreSettings settings;
 
-    /** The location of the table that the nodes poll for tasks. Read on first use, always with the same result. */
+    /** The location of the table that the nodes poll for tasks. Changes if the application replaces its pool. */
     private volatile @Nullable Location polledLocation;
 
     /** See {@link Joinable#lockedTasks}. A transaction manager creates a holder for each transaction. */
@@ -173,7 +173,7 @@ final class ApplicationTransaction {
 
         /** Returns false if a routing data source has sent this transaction to another database. */
         boolean reachesStore(SqlSession session) throws SQLException {
-            return !isRouted() || locate(session).equals(polledLocation());
+            return !isRouted() || isPolled(locate(session));
         }
 
         ConnectionHolder holder() {
@@ -223,12 +223,11 @@ final class ApplicationTransaction {
      * key, because the key may have changed since the transaction got its connection.
      */
     private void requirePolledTable(String task, SqlSession session) throws SQLException {
-        Location expected = polledLocation();
         Location actual = locate(session);
-        if (!actual.equals(expected)) {
+        if (!isPolled(actual)) {
             throw new TaskStoreException(
                     "Rejected the submission of task " + task + ": the routing data source " + settings.dataSourceName()
-                            + " sends this transaction to " + actual + ", but the nodes poll only " + expected
+                            + " sends this transaction to " + actual + ", but the nodes poll only " + polledLocation
                             + ", so the task would never run. Submit it outside of this transaction, or set"
                             + " ha.task-store.data-source to a data source that does not route; the task is then stored"
                             + " after the commit.",
@@ -236,14 +235,11 @@ final class ApplicationTransaction {
         }
     }
 
-    private Location polledLocation() {
-        Location expected = polledLocation;
-        if (expected == null) {
-            expected = connections.runAutoCommit(this::locate);
-            polledLocation =
-                    expected.schema() == null && connections.database() == Database.POSTGRESQL ? null : expected;
+    private boolean isPolled(Location location) {
+        if (!location.equals(polledLocation)) {
+            polledLocation = connections.runAutoCommit(this::locate);
         }
-        return expected;
+        return location.equals(polledLocation);
     }
 
     private Location locate(SqlSession session) throws SQLException {

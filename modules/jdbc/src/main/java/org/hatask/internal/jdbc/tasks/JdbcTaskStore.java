@@ -35,8 +35,8 @@ import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.durable.worker.ScanBudget;
-import org.hatask.internal.jdbc.ConnectionPool;
-import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
+import org.hatask.internal.jdbc.ConnectionQuota;
+import org.hatask.internal.jdbc.ConnectionQuota.BorrowPolicy;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlTimes;
@@ -135,13 +135,13 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private record Pools(TaskStoreConnections requests, TaskStoreConnections worker, TaskStoreConnections leases) {
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
-            ConnectionSource source = new ConnectionSource(dataSource, settings.dataSourceName());
+            ConnectionSource source = ConnectionSource.of(dataSource);
             TaskStoreConnections requests = new TaskStoreConnections(
-                    new ConnectionPool(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings);
+                    new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings);
             return new Pools(
                     requests,
-                    requests.withPool(new ConnectionPool(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED)),
-                    requests.withPool(new ConnectionPool(source, 1, BorrowPolicy.RESERVED)));
+                    requests.withPool(new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED)),
+                    requests.withPool(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED)));
         }
     }
 

@@ -67,7 +67,7 @@ final class SqlErrors {
 
     private String describe(String event, SQLException e) {
         return "The database of durable tasks (data source " + settings.dataSourceName() + ") " + event + ": "
-                + StringUtils.trimTrailingCharacter(String.valueOf(e.getMessage()), '.');
+                + StringUtils.trimTrailingCharacter(SqlStates.describe(e), '.');
     }
 
     /** Returns whether the server or the driver of MySQL or MariaDB rejected a statement as too large. */

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.Schema;
@@ -40,7 +40,7 @@ final class TaskStoreConnections implements AutoCloseable {
      */
     private static final int MAX_ATTEMPTS = 5;
 
-    private final ConnectionPool pool;
+    private final ConnectionQuota pool;
     private final JdbcStoreSettings settings;
     private final SqlErrors errors;
     private final StatementTimeouts defaultTimeouts;
@@ -58,6 +58,9 @@ final class TaskStoreConnections implements AutoCloseable {
      * the tables again. Shared by all pools of a store.
      */
     private final AtomicBoolean tablesChecked;
+
+    /** The tables are checked again on another server. */
+    private volatile @Nullable String lastServer;
 
     /** Shared by all pools of a store. See {@link JdbcTaskStore#setClockOffset}. */
     private final AtomicReference<Duration> clockOffset;
@@ -86,12 +89,12 @@ final class TaskStoreConnections implements AutoCloseable {
         TRANSACTION
     }
 
-    TaskStoreConnections(ConnectionPool pool, JdbcStoreSettings settings) {
+    TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings) {
         this(pool, settings, new EncryptedColumns(settings), new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
     }
 
     private TaskStoreConnections(
-            ConnectionPool pool,
+            ConnectionQuota pool,
             JdbcStoreSettings settings,
             EncryptedColumns encryptedColumns,
             AtomicBoolean tablesChecked,
@@ -106,7 +109,7 @@ final class TaskStoreConnections implements AutoCloseable {
     }
 
     /** Returns an instance that accesses the same tables through another pool. */
-    TaskStoreConnections withPool(ConnectionPool other) {
+    TaskStoreConnections withPool(ConnectionQuota other) {
         return new TaskStoreConnections(other, settings, encryptedColumns, tablesChecked, clockOffset);
     }
 
@@ -178,6 +181,10 @@ final class TaskStoreConnections implements AutoCloseable {
             StatementTimeouts timeouts,
             SqlCallback<SqlSession, T> work)
             throws SQLException {
+        if (lastServer != null && !connection.server().equals(lastServer)) {
+            tablesChecked.set(false);
+        }
+        lastServer = connection.server();
         SqlDialect sqlDialect = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
             Schema schema = settings.schema();
@@ -190,7 +197,7 @@ final class TaskStoreConnections implements AutoCloseable {
         }
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from
         // the application's pool, so such a connection caches no plans.
-        boolean cachePlans = !pool.borrowsFromApplication();
+        boolean cachePlans = !connection.isBorrowed();
         if (cachePlans) {
             connection.discardOldPlans();
         }

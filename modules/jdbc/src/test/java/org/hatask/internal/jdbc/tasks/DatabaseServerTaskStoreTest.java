@@ -18,7 +18,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.EngineInternals;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.support.Proof;
@@ -63,8 +63,8 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     @Proof
     void aNodeThatFreezesInATransactionOfTheStoreLosesItsLocks() {
         TaskRecord task = submit(task("mail").build(newest));
-        try (ConnectionPool frozen =
-                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.BorrowPolicy.RESERVED)) {
+        try (ConnectionQuota frozen =
+                new ConnectionQuota(ConnectionSource.of(pool), 1, ConnectionQuota.BorrowPolicy.RESERVED)) {
             assertThatExceptionOfType(SQLException.class)
                     .isThrownBy(() -> frozen.execute(
                             Duration.ofMinutes(1),

@@ -3,8 +3,10 @@ package org.hatask.internal.jdbc.tasks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
@@ -15,7 +17,10 @@ import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
+import org.springframework.transaction.support.TransactionTemplate;
 
 class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
 
@@ -72,6 +77,25 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
                 .extracting(TaskRecord::task)
                 .containsExactly("bill");
         assertThat(operator.paused()).containsExactly("mail");
+    }
+
+    @Test
+    void transactionsStillSubmitAfterARouterHasReplacedItsDefaultPool() {
+        IsolationLevelDataSourceRouter router = new IsolationLevelDataSourceRouter();
+        router.setTargetDataSources(Map.of());
+        JdbcTaskStore store = open(router, settings());
+        TransactionTemplate routed = new TransactionTemplate(new DataSourceTransactionManager(router));
+        try (HikariDataSource next = newPool(new DriverManagerDataSource("jdbc:h2:mem:moved;DB_CLOSE_DELAY=-1"))) {
+            for (DataSource target : List.of(pool, next)) {
+                router.setDefaultTargetDataSource(target);
+                router.afterPropertiesSet();
+                TaskRecord task = task("mail").build(newest);
+
+                routed.executeWithoutResult(status -> store.submit(List.of(task)));
+
+                assertThat(pending(store)).extracting(TaskRecord::id).containsExactly(task.id());
+            }
+        }
     }
 
     @Test

@@ -31,7 +31,7 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
-import org.hatask.internal.jdbc.ConnectionPool;
+import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
 import org.junit.jupiter.api.AfterEach;
@@ -153,8 +153,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         String plain = submit("plain", null);
         CompletableFuture<Boolean> holding = new CompletableFuture<>();
         CompletableFuture<Boolean> thawed = new CompletableFuture<>();
-        ConnectionPool own =
-                new ConnectionPool(new ConnectionSource(pool, "ledger"), 1, ConnectionPool.BorrowPolicy.RESERVED);
+        ConnectionQuota own = new ConnectionQuota(ConnectionSource.of(pool), 1, ConnectionQuota.BorrowPolicy.RESERVED);
         try (TaskStoreConnections connections = new TaskStoreConnections(own, settings())) {
             Thread frozen = new Thread(() -> CompletableFuture.runAsync(
                     () -> new ControlLocks(connections)

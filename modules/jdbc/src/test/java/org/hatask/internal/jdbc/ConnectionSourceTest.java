@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -10,9 +11,8 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
 import javax.sql.DataSource;
-import org.hatask.internal.jdbc.ConnectionPool.BorrowPolicy;
+import org.hatask.internal.jdbc.ConnectionQuota.BorrowPolicy;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -22,11 +22,10 @@ import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 
-class ConnectionPoolTest {
+class ConnectionSourceTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    private final AtomicLong nanoTime = new AtomicLong();
     private final HikariDataSource application = hikari();
     private final JdbcTemplate jdbc = new JdbcTemplate(application);
 
@@ -44,11 +43,11 @@ class ConnectionPoolTest {
         application.close();
     }
 
-    private ConnectionPool pool(DataSource dataSource, BorrowPolicy kind) {
-        return new ConnectionPool(new ConnectionSource(dataSource, "app"), 2, kind, nanoTime::get);
+    private ConnectionQuota pool(DataSource dataSource, BorrowPolicy kind) {
+        return new ConnectionQuota(ConnectionSource.of(dataSource), 2, kind);
     }
 
-    private static String query(ConnectionPool pool, String sql) throws SQLException {
+    static String query(ConnectionQuota pool, String sql) throws SQLException {
         return pool.execute(TIMEOUT, connection -> {
             try (ResultSet rows = connection.jdbc().createStatement().executeQuery(sql)) {
                 rows.next();
@@ -68,23 +67,76 @@ class ConnectionPoolTest {
         application.addDataSourceProperty("TIME ZONE", "Asia/Tokyo");
         DataSource wrapped = new TransactionAwareDataSourceProxy(new LazyConnectionDataSourceProxy(application));
 
-        try (ConnectionPool pool = pool(wrapped, BorrowPolicy.RESERVED)) {
+        try (ConnectionQuota pool = pool(wrapped, BorrowPolicy.RESERVED)) {
             assertThat(query(pool, "SELECT CURRENT_SCHEMA || @origin || EXTRACT(TIMEZONE_HOUR FROM CURRENT_TIMESTAMP)"))
                     .isEqualTo("INFORMATION_SCHEMAinit9");
-            assertThat(borrowed()).isZero();
+            await().until(() -> borrowed() == 0);
         }
     }
 
     @Test
     void aBrokenConnectionIsReplacedWithTheCurrentPassword() throws SQLException {
-        try (ConnectionPool pool = pool(application, BorrowPolicy.RESERVED)) {
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
             String session = query(pool, "SELECT SESSION_ID()");
             jdbc.execute("ALTER USER sa SET PASSWORD 'second'");
             application.getHikariConfigMXBean().setPassword("second");
             jdbc.execute("CALL ABORT_SESSION(" + session + ")");
-            nanoTime.addAndGet(Duration.ofSeconds(2).toNanos());
 
-            assertThat(query(pool, "SELECT SESSION_ID()")).isNotEqualTo(session);
+            // HikariCP validates a connection that has been idle for half a second.
+            await().pollDelay(Duration.ofSeconds(1))
+                    .until(() -> !query(pool, "SELECT SESSION_ID()").equals(session));
+        }
+    }
+
+    @Test
+    void anEvictionInTheApplicationsPoolIsFollowed() throws SQLException {
+        jdbc.execute("SET DB_CLOSE_DELAY -1");
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
+            Connection first = pool.execute(TIMEOUT, DedicatedConnection::jdbc);
+
+            await().until(() -> {
+                application.getHikariPoolMXBean().softEvictConnections();
+                query(pool, "SELECT 1");
+                return first.isClosed();
+            });
+        }
+    }
+
+    @Test
+    void allQuotasFollowAReplacedPoolWithTheirNextStatement() throws SQLException {
+        DelegatingDataSource delegating = new DelegatingDataSource(application);
+        try (HikariDataSource next = hikari();
+                ConnectionQuota leases = pool(delegating, BorrowPolicy.RESERVED);
+                ConnectionQuota requests = pool(delegating, BorrowPolicy.ON_DEMAND)) {
+            Connection former = leases.execute(TIMEOUT, DedicatedConnection::jdbc);
+
+            delegating.setTargetDataSource(next);
+
+            assertThat(next.getJdbcUrl()).endsWithIgnoringCase(query(requests, "SELECT DATABASE()"));
+            await().until(former::isClosed);
+            assertThat(next.getJdbcUrl()).endsWithIgnoringCase(query(leases, "SELECT DATABASE()"));
+        }
+    }
+
+    @Test
+    void aBorrowedConnectionFollowsAReplacedPool() throws SQLException {
+        DelegatingDataSource delegating = new DelegatingDataSource(application);
+        try (HikariDataSource next = hikari();
+                ConnectionQuota pool = pool(new InterceptedDataSource(delegating, () -> {}), BorrowPolicy.RESERVED)) {
+            String former = query(pool, "SELECT DATABASE()");
+
+            delegating.setTargetDataSource(next);
+
+            await().until(() -> !query(pool, "SELECT DATABASE()").equals(former) && borrowed() == 0);
+        }
+    }
+
+    @Test
+    void anExhaustedApplicationPoolDelaysNoStatement() throws SQLException {
+        try (Connection first = application.getConnection();
+                Connection last = application.getConnection();
+                ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
+            assertThat(query(pool, "SELECT 1")).isEqualTo("1");
         }
     }
 
@@ -103,7 +155,7 @@ class ConnectionPoolTest {
             router.afterPropertiesSet();
             tenant.set("other");
 
-            try (ConnectionPool pool = pool(router, BorrowPolicy.RESERVED)) {
+            try (ConnectionQuota pool = pool(router, BorrowPolicy.RESERVED)) {
                 assertThat(query(pool, "SELECT DATABASE()"))
                         .isEqualTo(jdbc.queryForObject("SELECT DATABASE()", String.class));
             }
@@ -123,7 +175,7 @@ class ConnectionPoolTest {
             }
         };
 
-        try (ConnectionPool pool = pool(switching, BorrowPolicy.RESERVED)) {
+        try (ConnectionQuota pool = pool(switching, BorrowPolicy.RESERVED)) {
             assertThat(query(pool, "SELECT CURRENT_SCHEMA")).isEqualTo("INFORMATION_SCHEMA");
         }
     }
@@ -131,40 +183,49 @@ class ConnectionPoolTest {
     @Test
     void ofAnUnknownPoolOnlyAReservedConnectionIsKept() throws SQLException {
         DataSource unknown = new InterceptedDataSource(application, () -> {});
-        try (ConnectionPool reserved = pool(unknown, BorrowPolicy.RESERVED);
-                ConnectionPool onDemand = pool(unknown, BorrowPolicy.ON_DEMAND)) {
+        try (ConnectionQuota reserved = pool(unknown, BorrowPolicy.RESERVED);
+                ConnectionQuota onDemand = pool(unknown, BorrowPolicy.ON_DEMAND)) {
             query(reserved, "SELECT 1");
             query(onDemand, "SELECT 1");
-            assertThat(borrowed()).isEqualTo(1);
+            await().until(() -> borrowed() == 1);
 
             try (Connection last = application.getConnection()) {
                 assertThat(query(reserved, "SELECT 1")).isEqualTo("1");
             }
         }
-        assertThat(borrowed()).isZero();
+        await().until(() -> borrowed() == 0);
     }
 
     @Test
-    void aSpareConnectionIsClosedAndCallersBeyondTheSizeTimeOut() throws SQLException {
+    void callersBeyondTheSizeTimeOut() throws SQLException {
         String sessions = "SELECT COUNT(*) FROM INFORMATION_SCHEMA.SESSIONS";
-        try (ConnectionPool pool = pool(application, BorrowPolicy.ON_DEMAND)) {
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.ON_DEMAND)) {
             pool.execute(
                     TIMEOUT,
                     first -> pool.execute(TIMEOUT, second -> assertThatExceptionOfType(SQLException.class)
                             .isThrownBy(() -> pool.execute(Duration.ofMillis(10), third -> true))
                             .withMessageContaining("were busy for")));
             assertThat(query(pool, sessions)).isEqualTo("2");
-
-            nanoTime.addAndGet(Duration.ofMinutes(1).toNanos());
-            query(pool, "SELECT 1");
-
-            assertThat(query(pool, sessions)).isEqualTo("1");
         }
     }
 
     @Test
+    void closingWaitsForNoStatementAndBreaksNone() throws SQLException {
+        ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED);
+
+        Connection used = pool.execute(TIMEOUT, connection -> {
+            pool.close();
+            connection.execute("SELECT 1");
+            return connection.jdbc();
+        });
+
+        assertThat(used.isClosed()).isTrue();
+        assertThat(query(pool, "SELECT 1")).isEqualTo("1");
+    }
+
+    @Test
     void anInterruptedThreadGetsAConnectionAndStaysInterrupted() throws SQLException {
-        try (ConnectionPool pool = pool(application, BorrowPolicy.ON_DEMAND)) {
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.ON_DEMAND)) {
             Thread.currentThread().interrupt();
             boolean ran = pool.execute(TIMEOUT, connection -> true);
             assertThat(Thread.interrupted()).isTrue();

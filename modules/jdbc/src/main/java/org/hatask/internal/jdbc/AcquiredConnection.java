@@ -1,0 +1,29 @@
+package org.hatask.internal.jdbc;
+
+import java.sql.SQLException;
+import java.time.Duration;
+
+/**
+ * A connection for one use.
+ *
+ * @param release returns the intact connection
+ * @param discard is called instead after a failure that the connection may have caused
+ */
+record AcquiredConnection(DedicatedConnection connection, Runnable release, Runnable discard) {
+
+    <T> T runAndRelease(Duration networkTimeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
+        boolean intact = true;
+        try {
+            connection.setNetworkTimeout(networkTimeout);
+            return callback.run(connection);
+        } catch (SQLException e) {
+            intact = SqlStates.isRolledBack(e) || SqlStates.isDataError(e) || SqlStates.isStatementTimeout(e);
+            throw e;
+        } catch (Error e) {
+            intact = false;
+            throw e;
+        } finally {
+            (intact && !connection.isClosed() ? release : discard).run();
+        }
+    }
+}

@@ -1,0 +1,193 @@
+package org.hatask.internal.jdbc;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.supervision.EngineThreads;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.AbstractDataSource;
+
+/** HA Task's HikariCP pool, whose connections all lead to one server. Thread-safe. */
+final class OwnPool {
+
+    /** The shortest wait that HikariCP allows. A caller checks between two waits whether connecting has failed. */
+    private static final Duration WAIT = Duration.ofMillis(250);
+
+    private static final Duration RECONNECT_DELAY = Duration.ofMillis(100);
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(20);
+
+    private final HikariDataSource pool;
+
+    /** The key is the driver's connection. */
+    private final Map<Connection, Opened> opened = Collections.synchronizedMap(new IdentityHashMap<>());
+
+    private volatile HikariConnector connector;
+
+    /** Null if the last attempt to connect succeeded. */
+    private volatile @Nullable Failure failure;
+
+    private record Opened(DedicatedConnection connection, HikariConnector connector) {}
+
+    private record Failure(Exception cause, long attemptedNanos) {}
+
+    OwnPool(HikariConnector connector, int size) {
+        this.connector = connector;
+        HikariConfig config = new HikariConfig();
+        config.setPoolName("ha-task");
+        config.setDataSource(new Opener());
+        // HikariCP uses this URL only to select a workaround for MySQL's driver.
+        config.setJdbcUrl("jdbc:mysql:");
+        config.setThreadFactory(work -> EngineThreads.create("ha-jdbc-pool", work));
+        config.setMaximumPoolSize(size);
+        config.setMinimumIdle(0);
+        config.setInitializationFailTimeout(-1);
+        config.setConnectionTimeout(WAIT.toMillis());
+        config.setValidationTimeout(DedicatedConnection.VALIDATION_TIMEOUT.toMillis());
+        config.setIdleTimeout(IDLE_TIMEOUT.toMillis());
+        pool = new HikariDataSource(config);
+    }
+
+    /** Replaces all connections if the application has replaced its pool. */
+    void follow(HikariConnector current) {
+        if (connector != current) {
+            connector = current;
+            evictAll();
+        }
+    }
+
+    /**
+     * Waits for a free or a new connection. Returns null if the server is full and the caller should borrow an idle
+     * connection of the application.
+     *
+     * @param requestedNanos the start of the request; earlier failures to connect do not end the wait
+     */
+    @Nullable
+    AcquiredConnection acquire(long requestedNanos) throws SQLException {
+        connector.checkEviction(this::evictAll);
+        long deadline = System.nanoTime() + ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
+        while (true) {
+            Failure last = failure;
+            boolean full = last != null && last.cause() instanceof SQLException e && SqlStates.isServerFull(e);
+            boolean unreachable = last != null
+                    && !full
+                    && last.attemptedNanos() - requestedNanos >= 0
+                    && pool.getHikariPoolMXBean().getTotalConnections() == 0;
+            if (unreachable || System.nanoTime() - deadline >= 0) {
+                throw ConnectionSource.noConnection(last == null ? null : last.cause());
+            }
+            AcquiredConnection acquired = poll();
+            if (acquired != null || full && connector.hasIdleConnection()) {
+                return acquired;
+            }
+        }
+    }
+
+    private @Nullable AcquiredConnection poll() throws SQLException {
+        long startNanos = System.nanoTime();
+        Connection handle;
+        try {
+            handle = pool.getConnection();
+        } catch (SQLTransientConnectionException timeout) {
+            if (System.nanoTime() - startNanos >= DedicatedConnection.VALIDATION_TIMEOUT.toNanos()) {
+                // The server hangs, so the validation of each other connection would take as long.
+                evictAll();
+            }
+            return null;
+        }
+        Opened entry = opened.get(handle.unwrap(Connection.class));
+        if (entry == null || entry.connector() != connector) {
+            pool.evictConnection(handle);
+            return null;
+        }
+        return new AcquiredConnection(entry.connection(), () -> release(handle), () -> {
+            entry.connection().discard();
+            pool.evictConnection(handle);
+            // A failover breaks all connections or makes them read-only.
+            evictAll();
+        });
+    }
+
+    private void release(Connection handle) {
+        try {
+            handle.close();
+        } catch (SQLException e) {
+            evictAll();
+        }
+    }
+
+    private void evictAll() {
+        pool.getHikariPoolMXBean().softEvictConnections();
+    }
+
+    void resize(int size) {
+        pool.setMaximumPoolSize(size);
+    }
+
+    void close() {
+        pool.close();
+    }
+
+    /** Opens the connections. HikariCP calls this data source on one thread. */
+    private final class Opener extends AbstractDataSource {
+
+        private String server = "";
+
+        /** Retries while callers wait. HikariCP's own delay grows to five seconds, in which a lease may expire. */
+        @Override
+        public Connection getConnection() throws SQLException {
+            while (true) {
+                long attemptedNanos = System.nanoTime();
+                try {
+                    Connection connection = open(connector);
+                    failure = null;
+                    return connection;
+                } catch (SQLException | RuntimeException e) {
+                    failure = new Failure(e, attemptedNanos);
+                    LockSupport.parkNanos(RECONNECT_DELAY.toNanos());
+                    if (pool.isClosed() || pool.getHikariPoolMXBean().getThreadsAwaitingConnection() == 0) {
+                        throw e;
+                    }
+                }
+            }
+        }
+
+        private Connection open(HikariConnector current) throws SQLException {
+            DedicatedConnection connection = DedicatedConnection.own(current.open());
+            if (pool.isClosed()) {
+                connection.close();
+                throw new SQLException("HA Task's connection pool is closed", "08003");
+            }
+            if (!connection.server().equals(server)) {
+                // A DNS name or a proxy now leads to another server, and the former one may still accept writes.
+                server = connection.server();
+                evictAll();
+            }
+            pool.setMaxLifetime(current.maxLifetimeMillis());
+            opened.values().removeIf(entry -> entry.connection().isClosed());
+            opened.put(connection.jdbc(), new Opened(connection, current));
+            return connection.jdbc();
+        }
+
+        @Override
+        public Connection getConnection(String username, String password) throws SQLException {
+            return getConnection();
+        }
+
+        /** Ignores the timeout, which drivers would also apply to the application's connections. */
+        @Override
+        public void setLoginTimeout(int seconds) {}
+
+        /** Returns for how many seconds a closing pool waits for this data source. */
+        @Override
+        public int getLoginTimeout() {
+            return 1;
+        }
+    }
+}

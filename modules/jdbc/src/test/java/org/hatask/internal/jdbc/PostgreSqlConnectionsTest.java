@@ -1,0 +1,50 @@
+package org.hatask.internal.jdbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.jdbc.ConnectionSourceTest.query;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
+import org.junit.jupiter.api.Test;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+
+@NeedsDatabase(DatabaseKind.POSTGRESQL)
+class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
+
+    PostgreSqlConnectionsTest(DatabaseServer server) {
+        super(server);
+    }
+
+    @Override
+    String[] createLimitedUser(String name) {
+        return new String[] {"CREATE USER " + name + " CONNECTION LIMIT 1"};
+    }
+
+    @Test
+    void aConnectionToAnotherServerEndsTheConnectionsToTheFormerOne() throws Exception {
+        DelegatingDataSource address = new DelegatingDataSource(server.dataSource(""));
+        application.setDataSource(address);
+
+        Connection former = quota.execute(TIMEOUT, first -> {
+            address.setTargetDataSource(new DriverManagerDataSource("jdbc:h2:mem:"));
+            query(quota, "SELECT 1");
+            return first.jdbc();
+        });
+
+        await().until(former::isClosed);
+    }
+
+    @Test
+    void aPoolMayBeConfiguredWithADataSourceClass() throws SQLException {
+        application.setJdbcUrl(null);
+        application.setDataSourceClassName("org.postgresql.ds.PGSimpleDataSource");
+        application.addDataSourceProperty("url", server.url());
+
+        assertThat(quota.execute(TIMEOUT, DedicatedConnection::isBorrowed)).isFalse();
+    }
+}
