@@ -33,9 +33,6 @@ public interface JournalStore {
      */
     List<Entry> write(List<Entry> entries);
 
-    /** Returns whether the claim still exists, without waiting for a lock. */
-    boolean isClaimed(TaskRecord task);
-
     /**
      * Returns the committed checkpoint of a task.
      *

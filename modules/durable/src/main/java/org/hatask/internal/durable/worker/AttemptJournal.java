@@ -48,7 +48,7 @@ public final class AttemptJournal implements Journal {
     private static final int MAX_INTERRUPTIONS = 3;
 
     private final ClaimedTask claimed;
-    private final JournalWriter writer;
+    private final ChangeWriter writer;
     private final JournalStore store;
     private final OutcomeRules rules;
     private final ArgumentCodec codec;
@@ -70,7 +70,7 @@ public final class AttemptJournal implements Journal {
     private volatile @Nullable RuntimeException writeFailure;
 
     AttemptJournal(
-            ClaimedTask claimed, JournalWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
+            ClaimedTask claimed, ChangeWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
         this.rules = rules;
         this.stored = SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
         this.claimed = claimed;
@@ -292,7 +292,7 @@ public final class AttemptJournal implements Journal {
     private void storeNow(Entry checkpoint) {
         boolean written;
         try {
-            written = await(writer.write(checkpoint));
+            written = await(writer.save(claimed, checkpoint)) == ChangeWriter.WriteResult.WRITTEN;
         } catch (InterruptedException | TimeoutException e) {
             Thread.currentThread().interrupt();
             throw new TaskStoreException(

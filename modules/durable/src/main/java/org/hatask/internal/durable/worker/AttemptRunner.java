@@ -69,7 +69,6 @@ public final class AttemptRunner {
     private final Consumer<ClaimedTask> onCapacity;
     private final OutcomeRules rules;
     private final ChangeWriter changeWriter;
-    private final JournalWriter journalWriter;
     private final Consumer<TaskChange> onStored;
     private final LongAdder supersededOutcomes = new LongAdder();
     private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
@@ -127,7 +126,6 @@ public final class AttemptRunner {
         this.rules = new OutcomeRules(
                 store, codec, dependencies.cluster().view().self().incarnation());
         this.onStored = writer.onStored();
-        this.journalWriter = new JournalWriter(store.journal());
         this.changeWriter = new ChangeWriter(store, writer, "ha-durable-writer");
     }
 
@@ -222,7 +220,7 @@ public final class AttemptRunner {
             finish(claimed, this::releaseNow);
             return;
         }
-        AttemptJournal journal = new AttemptJournal(claimed, journalWriter, store.journal(), codec, rules);
+        AttemptJournal journal = new AttemptJournal(claimed, changeWriter, store.journal(), codec, rules);
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(attempt, () -> readArguments(task, record, call.arguments()), journal);
@@ -413,8 +411,8 @@ public final class AttemptRunner {
         for (ClaimedTask claimed : claimedTasks.all()) {
             String progress = claimed.startProgressWrite(nanoTime.getAsLong());
             if (progress != null) {
-                journalWriter
-                        .write(new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
+                changeWriter
+                        .save(claimed, new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
                         .whenComplete((written, error) -> {
                             claimed.finishProgressWrite();
                             if (error != null) {
@@ -459,7 +457,6 @@ public final class AttemptRunner {
                 });
             }
         }
-        journalWriter.close();
         changeWriter.close(atMost);
         return allEnded;
     }

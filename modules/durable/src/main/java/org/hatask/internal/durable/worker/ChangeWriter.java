@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -28,7 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes changes of claimed tasks to the store in batches. Changes of different tasks that arrive during a write form the next batch.
+ * Writes changes of claimed tasks to the store in batches: new records, progress, and checkpoints outside a transaction.
+ * Changes of different tasks that arrive during a write form the next batch.
  * Changes of one task are written in order. A change whose row is locked is tried again later, and delays no other task.
  *
  * <p>A write takes effect only while the claim of its task holds. It can therefore be repeated after a lost response.
@@ -77,6 +79,10 @@ final class ChangeWriter implements AutoCloseable {
 
         private final ClaimedTask claimed;
         private final UnaryOperator<TaskRecord> step;
+
+        /** If not null, this entry is written instead of the record. */
+        private final @Nullable Entry entry;
+
         private final CompletableFuture<WriteResult> result = new CompletableFuture<>();
 
         /** The record that was last sent to the store. */
@@ -84,9 +90,10 @@ final class ChangeWriter implements AutoCloseable {
 
         private long dueNanos = System.nanoTime();
 
-        PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
+        PendingChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Entry entry) {
             this.claimed = claimed;
             this.step = step;
+            this.entry = entry;
         }
 
         /** Applies the step if the claim still holds. */
@@ -115,7 +122,15 @@ final class ChangeWriter implements AutoCloseable {
      * @return completes on the writer's thread; exceptionally if the step throws or the store rejects the record
      */
     CompletableFuture<WriteResult> change(ClaimedTask claimed, UnaryOperator<TaskRecord> step) {
-        PendingChange change = new PendingChange(claimed, step);
+        return add(new PendingChange(claimed, step, null));
+    }
+
+    /** Queues the progress or a checkpoint of the task, with the same result as {@link #change}. */
+    CompletableFuture<WriteResult> save(ClaimedTask claimed, Entry entry) {
+        return add(new PendingChange(claimed, UnaryOperator.identity(), entry));
+    }
+
+    private CompletableFuture<WriteResult> add(PendingChange change) {
         pendingChanges.add(change);
         wakeUps.release();
         if (state.get() == WriterState.STOPPED) {
@@ -191,7 +206,7 @@ final class ChangeWriter implements AutoCloseable {
     private void write(Map<String, PendingChange> batch) {
         try {
             List<TaskChange> successes = batch.values().stream()
-                    .filter(change -> change.sent == null && change.claimed.isHeld())
+                    .filter(change -> change.entry == null && change.sent == null && change.claimed.isHeld())
                     .map(change -> new TaskChange(change.claimed.record(), change.applyTo(change.claimed.record())))
                     .filter(change -> change.after().state() == TaskState.SUCCEEDED)
                     .toList();
@@ -199,7 +214,12 @@ final class ChangeWriter implements AutoCloseable {
             // These steps need the stored record, because a cancellation may have been requested.
             UnaryOperator<TaskRecord> rule =
                     stored -> Objects.requireNonNull(batch.get(stored.id())).applyTo(stored);
-            completeWritten(batch, writer.change(List.copyOf(batch.keySet()), rule));
+            List<String> ids = batch.values().stream()
+                    .filter(change -> change.entry == null)
+                    .map(change -> change.claimed.record().id())
+                    .toList();
+            completeWritten(batch, writer.change(ids, rule));
+            writeEntries(batch);
             if (!batch.isEmpty()) {
                 checkSkipped(batch);
             }
@@ -211,6 +231,15 @@ final class ChangeWriter implements AutoCloseable {
                 batch.values().forEach(change -> fail(change, e));
             } else {
                 batch.forEach((id, change) -> write(new HashMap<>(Map.of(id, change))));
+            }
+        }
+    }
+
+    private void writeEntries(Map<String, PendingChange> batch) {
+        List<Entry> entries = batch.values().stream().map(change -> change.entry).filter(Objects::nonNull).toList();
+        if (!entries.isEmpty()) {
+            for (Entry written : store.journal().write(entries)) {
+                complete(Objects.requireNonNull(batch.remove(written.task().id())), WriteResult.WRITTEN);
             }
         }
     }

@@ -86,12 +86,6 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
         });
     }
 
-    @Override
-    public boolean isClaimed(TaskRecord task) {
-        return connections.runReadCommitted(session ->
-                TaskUpdates.readClaims(session, CLAIMS, List.of(task)).test(task));
-    }
-
     /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
     void save(SqlSession session, Kind kind, List<Entry> entries) throws SQLException {
         Map<String, Entry> latest = new TreeMap<>();
@@ -140,7 +134,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
     @Override
     public boolean hasCheckpoint(String taskId) {
         return connections
-                .queryOne(SELECT_CHECKPOINT, Map.of("id", taskId), row -> true)
+                .queryOne("SELECT 1 FROM {checkpoints} WHERE id = :id", Map.of("id", taskId), row -> true)
                 .isPresent();
     }
 

@@ -20,6 +20,7 @@ import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -99,6 +100,27 @@ class ChangeWriterTest {
         assertThat(kept("a").state()).isEqualTo(TaskState.SUCCEEDED);
         assertThat(kept("a").progress()).isEqualTo("step 19");
         assertThat(claimed.record()).isEqualTo(kept("a"));
+    }
+
+    @Test
+    void checkpointsOutlastAnOutageAndARejectedOneFailsAlone() throws Exception {
+        ClaimedTask good = claimed("good");
+        flaky.set(NetworkState.DISCONNECTED);
+        start(claimed("other"));
+        CompletableFuture<WriteResult> rejected = checkpoint(claimed("bad"), null);
+        CompletableFuture<WriteResult> saved = checkpoint(good, "1");
+
+        flaky.set(NetworkState.CONNECTED);
+
+        assertThat(get(saved)).isEqualTo(WriteResult.WRITTEN);
+        await().until(rejected::isCompletedExceptionally);
+        assertThat(store.journal().checkpoint(good.record())).map(JournalStore.Entry::text).contains("1");
+        succeed(good);
+        assertThat(get(checkpoint(good, "2"))).isEqualTo(WriteResult.TOO_LATE);
+    }
+
+    private CompletableFuture<WriteResult> checkpoint(ClaimedTask claimed, String text) {
+        return writer.save(claimed, new JournalStore.Entry(claimed.record(), JournalStore.Kind.CHECKPOINT, text, 0));
     }
 
     @Test
