@@ -113,8 +113,8 @@ record Column(String name, ColumnType kind, Function<TaskRecord, @Nullable Objec
     static final List<String> ENCRYPTED = List.of("arguments", "task_key", "attempts", "progress", "result", "failure");
 
     /**
-     * The plain columns to which each encrypted value of a task is bound. They determine which code runs, and for whom. A write that
-     * changes one of them must also write all {@link #ENCRYPTED} columns.
+     * The unencrypted columns that determine which code runs, and for whom. Decryption fails if one of them has changed since the
+     * encryption, so a write that changes one of them must also write all {@link #ENCRYPTED} columns.
      */
     static final List<Column> AUTHENTICATED = Stream.of(
                     "id",

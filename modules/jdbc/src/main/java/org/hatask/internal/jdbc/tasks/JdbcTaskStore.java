@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.TreeSet;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -107,6 +108,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final DatabaseClock clock;
     private final TaskUpdates updates;
     private final JournalTables journal;
+    private final Map<String, String> journalCursors = new ConcurrentHashMap<>();
     private final TaskHistory history;
     private final TaskQueries queries;
     private final CorruptRowQuarantine quarantine;
@@ -482,7 +484,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public boolean runMaintenance() {
         workers.prune(now());
         boolean hasMore = laneMaintenance.run();
-        return journal.deleteUnused() || hasMore;
+        return journal.deleteUnused(journalCursors) || hasMore;
     }
 
     @Override

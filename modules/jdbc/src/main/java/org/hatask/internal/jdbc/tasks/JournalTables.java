@@ -49,8 +49,9 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
     private static final String SELECT_CHECKPOINT = "SELECT id, content, children FROM {checkpoints} WHERE id = :id";
     private static final String SELECT_PROGRESS = "SELECT id, content FROM {progress} WHERE id IN (:ids)";
 
-    private static final String UNUSED = """
-            SELECT id FROM %s j WHERE cluster = {cluster} AND (SELECT 1 FROM {tasks} t WHERE t.id = j.id) IS NULL LIMIT :atMost
+    private static final String NEXT_PAGE = """
+            {first :atMost SELECT id, (SELECT 1 FROM {tasks} t WHERE t.id = j.id) AS used FROM %s j {primaryKey}
+             WHERE id > :after AND {filter cluster = {cluster}} ORDER BY id}
             """;
 
     private static final List<String> TABLES = List.of("{checkpoints}", "{progress}");
@@ -189,17 +190,25 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                 : new JdbcTaskTransaction(joinable, this);
     }
 
-    /** Deletes a batch of rows whose tasks cannot run again. Returns whether more may be left. */
-    boolean deleteUnused() {
+    /**
+     * Reads the next page of each table, and deletes the rows whose tasks cannot run again. Returns whether more may be left.
+     *
+     * @param cursors the last id that was read from each table; this method updates the map
+     */
+    boolean deleteUnused(Map<String, String> cursors) {
         Set<String> ids = new TreeSet<>();
         for (String table : TABLES) {
-            ids.addAll(connections.query(
-                    UNUSED.formatted(table), Map.of("atMost", SqlSession.MAX_LIST), row -> row.getString("id")));
+            List<Map.Entry<String, Boolean>> page = connections.query(
+                    NEXT_PAGE.formatted(table),
+                    Map.of("after", cursors.getOrDefault(table, ""), "atMost", SqlSession.MAX_LIST),
+                    row -> Map.entry(row.getString("id"), row.getInt("used") == 1));
+            page.stream().filter(row -> !row.getValue()).forEach(row -> ids.add(row.getKey()));
+            cursors.put(table, page.size() < SqlSession.MAX_LIST ? "" : page.get(page.size() - 1).getKey());
         }
         return !ids.isEmpty()
                 && connections.runInTransaction(session -> {
                     delete(session, ids);
-                    return ids.size() >= SqlSession.MAX_LIST;
+                    return !cursors.values().stream().allMatch(String::isEmpty);
                 });
     }
 

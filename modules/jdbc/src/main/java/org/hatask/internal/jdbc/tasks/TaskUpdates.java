@@ -74,7 +74,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
             Column.join(
                     Column.IN_HISTORY, column -> (SUCCESS_COLUMNS.contains(column) ? "s." : "ended.") + column.name()));
 
-    /** What a statement does with a row that another transaction has locked. */
+    /** Selects whether a change waits for a row that another transaction has locked, or skips that row. */
     enum IfLocked {
         WAIT,
         SKIP

@@ -386,6 +386,24 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         }
     }
 
+    @Test
+    void maintenanceReadsTheCheckpointsPageByPage() {
+        submitBurst("mail", Duration.ofHours(1));
+        String insert = "INSERT INTO ha_task_checkpoint (cluster, id, content, children) ";
+        jdbc.update(insert + "SELECT cluster, id, '1', 0 FROM ha_task");
+        jdbc.update(insert + "VALUES ('shop', 'unused', '1', 0)");
+        jdbc.update("DELETE FROM ha_task_signal");
+
+        store.runMaintenance();
+        assertThat(store.journal().hasCheckpoint("unused")).isTrue();
+
+        store.runMaintenance();
+        store.runMaintenance();
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_checkpoint", String.class))
+                .hasSize(1500)
+                .doesNotContain("unused");
+    }
+
     @ParameterizedTest
     @CsvSource({"mail, 3600", "plain, 3600", "plain, 0"})
     void aNewKeyDoesNotWaitBehindTheSignalsOfABurst(String burstName, int dueInSeconds) {
