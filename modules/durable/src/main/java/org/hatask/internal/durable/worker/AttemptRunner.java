@@ -412,7 +412,9 @@ public final class AttemptRunner {
             String progress = claimed.startProgressWrite(nanoTime.getAsLong());
             if (progress != null) {
                 changeWriter
-                        .save(claimed, new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
+                        .save(
+                                claimed,
+                                new JournalStore.Entry(claimed.record(), JournalStore.Kind.PROGRESS, progress, 0))
                         .whenComplete((written, error) -> {
                             claimed.finishProgressWrite();
                             if (error != null) {

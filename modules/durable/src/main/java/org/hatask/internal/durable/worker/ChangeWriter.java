@@ -236,7 +236,10 @@ final class ChangeWriter implements AutoCloseable {
     }
 
     private void writeEntries(Map<String, PendingChange> batch) {
-        List<Entry> entries = batch.values().stream().map(change -> change.entry).filter(Objects::nonNull).toList();
+        List<Entry> entries = batch.values().stream()
+                .map(change -> change.entry)
+                .filter(Objects::nonNull)
+                .toList();
         if (!entries.isEmpty()) {
             for (Entry written : store.journal().write(entries)) {
                 complete(Objects.requireNonNull(batch.remove(written.task().id())), WriteResult.WRITTEN);

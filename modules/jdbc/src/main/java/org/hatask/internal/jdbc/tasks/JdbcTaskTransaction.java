@@ -56,14 +56,8 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
 
     private static final String DELETE = "DELETE FROM {tasks} WHERE " + IS_HELD;
 
-    private static final String SUCCEED_IN_POSTGRESQL = """
-            WITH ended AS (%s RETURNING *) INSERT INTO {history} (cluster, %s) SELECT cluster, %s FROM ended RETURNING id
-            """.formatted(
-                    DELETE,
-                    Column.join(Column.IN_HISTORY, Column::name),
-                    Column.join(
-                            Column.IN_HISTORY,
-                            column -> (TaskUpdates.SUCCESS_COLUMNS.contains(column) ? ":" : "") + column.name()));
+    /** Waits for a locked row, because the transaction cannot try again later. */
+    private static final String SUCCEED_IN_POSTGRESQL = TaskUpdates.SUCCEED_IN_POSTGRESQL.replace(" SKIP LOCKED", "");
 
     private final ApplicationTransaction.Joinable transaction;
     private final JournalTables journal;
@@ -112,7 +106,10 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
                 ? matches(
                         session,
                         SUCCEED_IN_POSTGRESQL,
-                        journal.connections().values(TaskUpdates.SUCCESS_COLUMNS, succeeded))
+                        Column.arrays(
+                                TaskUpdates.SUCCESS_COLUMNS,
+                                List.of(succeeded),
+                                journal.connections().encryptedColumns()))
                 : session.update(DELETE, claimOf(succeeded)) > 0
                         && session.update(
                                         TaskUpdates.INSERT_INTO_HISTORY,

@@ -203,7 +203,11 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
                     Map.of("after", cursors.getOrDefault(table, ""), "atMost", SqlSession.MAX_LIST),
                     row -> Map.entry(row.getString("id"), row.getInt("used") == 1));
             page.stream().filter(row -> !row.getValue()).forEach(row -> ids.add(row.getKey()));
-            cursors.put(table, page.size() < SqlSession.MAX_LIST ? "" : page.get(page.size() - 1).getKey());
+            cursors.put(
+                    table,
+                    page.size() < SqlSession.MAX_LIST
+                            ? ""
+                            : page.get(page.size() - 1).getKey());
         }
         return !ids.isEmpty()
                 && connections.runInTransaction(session -> {

@@ -56,7 +56,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
             .toList();
 
     /** Turns the array parameters into the table {@code s}, and moves its tasks to the history. */
-    private static final String SUCCEED_IN_POSTGRESQL = """
+    static final String SUCCEED_IN_POSTGRESQL = """
             WITH s (%s) AS (SELECT * FROM unnest(%s)),
             ended AS (
                 DELETE FROM {tasks} WHERE id = ANY (ARRAY(

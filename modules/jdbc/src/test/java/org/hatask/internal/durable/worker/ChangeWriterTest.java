@@ -114,7 +114,9 @@ class ChangeWriterTest {
 
         assertThat(get(saved)).isEqualTo(WriteResult.WRITTEN);
         await().until(rejected::isCompletedExceptionally);
-        assertThat(store.journal().checkpoint(good.record())).map(JournalStore.Entry::text).contains("1");
+        assertThat(store.journal().checkpoint(good.record()))
+                .map(JournalStore.Entry::text)
+                .contains("1");
         succeed(good);
         assertThat(get(checkpoint(good, "2"))).isEqualTo(WriteResult.TOO_LATE);
     }
