@@ -30,8 +30,8 @@ public enum NodeLoss {
      * most once.
      *
      * <p>A node that cannot renew its lease lets such a durable task continue, unless the task has a {@linkplain Limit#concurrency()
-     * concurrency limit} or is a scheduled run. The task may therefore be reported as failed while its
-     * method still runs.
+     * concurrency limit} or an order, has the role {@link Role#MASTER} or is a scheduled run. The task may therefore be reported as
+     * failed while its method still runs.
      */
     FAIL
 }

@@ -308,6 +308,15 @@ abstract class CommitBoundaryTest {
     @ParameterizedTest
     @ValueSource(strings = {"plain", "jpa", "repeatableRead", "none"})
     void anAttemptThatHasLostItsClaimCannotCommit(String task) {
+        assertCannotCommitAfter("claim_no = claim_no + 1", task);
+    }
+
+    @Test
+    void anAttemptCannotCommitIfAnotherNodeHasGotTheSameClaimNumber() {
+        assertCannotCommitAfter("last_node_id = 'n2'", "plain");
+    }
+
+    private void assertCannotCommitAfter(String change, String task) {
         CountDownLatch ended = new CountDownLatch(1);
         submit(
                 task,
@@ -316,7 +325,7 @@ abstract class CommitBoundaryTest {
                     if (ended.getCount() > 0) {
                         page(0);
                         outside.update(
-                                "UPDATE ha_task SET claim_no = claim_no + 1 WHERE id = ?",
+                                "UPDATE ha_task SET " + change + " WHERE id = ?",
                                 TaskContext.current().taskId());
                         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                             @Override

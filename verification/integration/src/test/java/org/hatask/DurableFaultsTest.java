@@ -19,6 +19,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.FlakyDatabase.Operation;
 import org.hatask.TaskOperator.Attempt;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -31,6 +33,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.EventListener;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
 /** Tests nodes that lose their connection to the task store while they execute durable tasks. */
@@ -87,6 +90,12 @@ class DurableFaultsTest {
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 5, delay = "10ms"))
         public void quick() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void stepwise(String trade) throws InterruptedException {
+            TaskContext.current().saveCheckpoint(1);
+            run(trade);
+        }
 
         /** Makes a scheduled run query the batch of the previous run before it starts. */
         @HaTask(delivery = Delivery.DURABLE, then = "desk.quick")
@@ -178,18 +187,81 @@ class DurableFaultsTest {
     }
 
     @Test
-    void disconnectedNodeStopsTheTaskThatAnotherNodeRestarts() {
+    void reconnectedNodeStopsTheTaskThatAnotherNodeHasRestarted() {
         String id = submit("desk.again", "t1");
 
         disconnect(nodeOf("t1"));
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
+        assertThat(INTERRUPTED).doesNotContain("t1");
+        LINES.get(nodeOf("t1")).reconnect();
         await().until(() -> INTERRUPTED.contains("t1"));
         assertThat(RAN_ON.get("t1")).hasSize(2).doesNotHaveDuplicates();
         await().until(() -> REASSIGNED.stream()
                 .anyMatch(event -> event.taskId().equals(id)
                         && event.fromNode().equals(nodeOf("t1"))
                         && event.state() == TaskState.PENDING));
+    }
+
+    private static JdbcTemplate jdbc() {
+        return new JdbcTemplate(LINES.get("n1"));
+    }
+
+    /** Takes the row back to the time before its claim. The task is not due, so that no other node claims it. */
+    private static void loseClaim(String id) {
+        jdbc().update("""
+                UPDATE ha_task SET state = 'PENDING', claim_no = 0, worker_id = NULL, last_node_id = NULL, running_attempt = NULL,
+                    due_at = due_at + INTERVAL '1' DAY WHERE id = ?
+                """, id);
+    }
+
+    @Test
+    void aLostClaimIsTakenBackAndReported(CapturedOutput output) {
+        String id = submit("desk.once", "lost");
+
+        loseClaim(id);
+        await().until(() -> state(id) == TaskState.RUNNING);
+        // The outcome must also wait for its claim.
+        loseClaim(id);
+        GATES.get("lost").countDown();
+
+        await().until(() -> state(id) == TaskState.SUCCEEDED);
+        assertThat(RAN_ON.get("lost")).hasSize(1);
+        assertThat(output).contains("went back in time: it lacks the claim of task desk.once " + id);
+        await().until(() -> status(nodeOf("lost")).toString().contains("store-went-back"));
+    }
+
+    @Test
+    void anAttemptWhoseCheckpointMayBeLostWithItsClaimStartsAgain() {
+        String id = submit("desk.stepwise", "steps");
+
+        loseClaim(id);
+
+        await().until(() -> state(id) == TaskState.SUCCEEDED);
+        assertThat(INTERRUPTED).contains("steps");
+        assertThat(task(id).attempts()).isEqualTo(2);
+    }
+
+    @Test
+    void anAttemptWhoseRowHasVanishedIsStopped() {
+        jdbc().update("DELETE FROM ha_task WHERE id = ?", submit("desk.once", "vanished"));
+
+        await().until(() -> INTERRUPTED.contains("vanished"));
+    }
+
+    @Test
+    void aTaskThatFailsOnNodeLossIsNotRepeatedIfItsSuccessIsLost() {
+        String id = submit("desk.once", "undone");
+        TaskStore store = nodes.node("n1").bean(TaskStore.class);
+        List<TaskRecord> running = store.find(List.of(id));
+        GATES.get("undone").countDown();
+        await().until(() -> state(id) == TaskState.SUCCEEDED);
+
+        jdbc().update("DELETE FROM ha_task_history WHERE id = ?", id);
+        store.submit(running);
+
+        await().until(() -> state(id) == TaskState.FAILED);
+        assertThat(RAN_ON.get("undone")).hasSize(1);
     }
 
     @Test
@@ -250,7 +322,7 @@ class DurableFaultsTest {
 
     @Test
     void noTaskIsReassignedAfterAStoreOutageOfAllNodes() {
-        String id = submit("desk.once", "t3");
+        String id = submit("desk.again", "t3");
 
         LINES.values().forEach(FlakyDatabase::disconnect);
         // Wait for longer than a lease.

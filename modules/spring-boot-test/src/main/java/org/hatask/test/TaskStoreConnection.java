@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -123,9 +124,9 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private static @Nullable Object answerAfterKill(Method method) {
         return switch (method.getName()) {
             case "now" -> Instant.now();
-            case "renew" -> true;
+            case "renew" -> RenewalResult.RENEWED;
             case "succeed" -> Set.of();
-            case "find", "summaries", "heldBy", "change", "claim", "write" ->
+            case "find", "summaries", "change", "claim", "write" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();
             case "release", "markStopping", "saveActivity", "checkCleanup" -> null;
             default -> throw new StoreUnavailableException("the test has stopped or killed this node", null);

@@ -294,6 +294,14 @@ final class StatusEvaluator {
                                 "The task store does not respond: " + outage.problem(),
                                 outage.since(),
                                 "Check the database that stores the tasks. Durable tasks wait and are not lost"));
+        if (durable.wentBackAt() != null) {
+            warn(
+                    Runbook.STORE_WENT_BACK,
+                    null,
+                    "The task store went back in time. Submitted tasks may be lost, and finished tasks may run again",
+                    durable.wentBackAt(),
+                    "Check the work that was done before the failover or restore of the database");
+        }
         CleanupBlocker blocker = durable.cleanupBlocker();
         if (blocker != null && blocker.age().compareTo(OLD_TRANSACTION) >= 0) {
             warn(

@@ -45,7 +45,7 @@ class StatusEvaluatorTest {
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable =
-            new DurableStatus(null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
+            new DurableStatus(null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -301,6 +301,7 @@ class StatusEvaluatorTest {
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
         durable = new DurableStatus(
                 new TaskStoreOutage(NOON, "connection refused"),
+                null,
                 Map.of(),
                 List.of(),
                 List.of(),
@@ -326,7 +327,7 @@ class StatusEvaluatorTest {
         for (int seconds : List.of(29, 30)) {
             CleanupBlocker blocker = new CleanupBlocker("the session with pid 7", Duration.ofSeconds(seconds), 50_000);
             durable = new DurableStatus(
-                    null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker);
+                    null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker);
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
                     .hasSize(seconds - 29)
@@ -337,6 +338,7 @@ class StatusEvaluatorTest {
     @Test
     void pausedAndUnrunnableTasksAreReportedWithAdvice() {
         durable = new DurableStatus(
+                null,
                 null,
                 Map.of("desk.confirm", 300L),
                 List.of(new UnrunnableTasks(
@@ -421,6 +423,7 @@ class StatusEvaluatorTest {
             Instant begin = now;
             for (long waiting = 9; waiting < 12; waiting++) {
                 durable = new DurableStatus(
+                        null,
                         null,
                         Map.of("mail", waiting),
                         List.of(),

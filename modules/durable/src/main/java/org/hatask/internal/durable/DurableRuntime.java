@@ -254,6 +254,7 @@ final class DurableRuntime {
     DurableStatus status(List<TaskFailures> failures, List<HaltedKeys> halted) {
         return new DurableStatus(
                 storeMonitor.outage(),
+                storeMonitor.wentBackAt(),
                 backlog.paused(),
                 backlog.unrunnable(),
                 longRuns.longRuns(),

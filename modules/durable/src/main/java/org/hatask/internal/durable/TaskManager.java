@@ -499,7 +499,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                         failed.isEmpty()
                                 ? null
                                 : new DurableStatus(
-                                        null, Map.of(), List.of(), List.of(), failed, List.of(), List.of(), 0, 0,
+                                        null, null, Map.of(), List.of(), List.of(), failed, List.of(), List.of(), 0, 0,
                                         null));
     }
 

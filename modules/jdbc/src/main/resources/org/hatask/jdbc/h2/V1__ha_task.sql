@@ -155,6 +155,8 @@ CREATE TABLE IF NOT EXISTS ha_worker (
     node_id          VARCHAR NOT NULL,
     incarnation      VARCHAR NOT NULL,                     -- one run of the node, from its start to its stop
     lease_until      TIMESTAMP(3) WITH TIME ZONE NOT NULL,
+    renewals         BIGINT NOT NULL DEFAULT 0,            -- shows the node whether the database has lost commits
+    server_id        BIGINT,                               -- the database server on which the node has confirmed its claims
     stopping         BOOLEAN NOT NULL DEFAULT FALSE,       -- whether a shutdown has begun, so that a kill is no crash
     recover_after    TIMESTAMP(3) WITH TIME ZONE,          -- null while active, then the time at which its tasks have stopped
     PRIMARY KEY (cluster, id)

@@ -164,6 +164,8 @@ CREATE TABLE IF NOT EXISTS ha_worker (
     node_id          TEXT COLLATE "C" NOT NULL,
     incarnation      TEXT COLLATE "C" NOT NULL,      -- one run of the node, from its start to its stop
     lease_until      TIMESTAMPTZ(3) NOT NULL,
+    renewals         BIGINT NOT NULL DEFAULT 0,      -- shows the node whether the database has lost commits
+    server_id        BIGINT,                         -- the database server on which the node has confirmed its claims
     stopping         BOOLEAN NOT NULL DEFAULT FALSE, -- whether a shutdown has begun, so that a kill is no crash
     recover_after    TIMESTAMPTZ(3),                 -- null while active, then the time at which its tasks have stopped
     PRIMARY KEY (cluster, id)

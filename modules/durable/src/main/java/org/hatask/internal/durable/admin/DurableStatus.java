@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.admin;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.hatask.BatchStatus;
@@ -12,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The cached status of durable tasks on this node. Reading the status does not access the store.
  *
  * @param outage the current outage of the task store; null while the store responds
+ * @param wentBackAt when this node detected that the store has lost commits; null if that was not recently
  * @param paused the number of waiting tasks for each paused name that has any
  * @param unrunnable the waiting tasks that no node can execute
  * @param longRuns the durable tasks and scheduled runs that take unusually long, on any node
@@ -24,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,
+        @Nullable Instant wentBackAt,
         Map<String, Long> paused,
         List<UnrunnableTasks> unrunnable,
         List<LongRunDetector.LongRun> longRuns,

@@ -243,6 +243,13 @@ public record TaskRecord(
         return lease != null && lease.equals(claimed.lease) && claimNo == claimed.claimNo;
     }
 
+    /** Returns whether this is an older state of the claimed call, which only a store that went back in time can return. */
+    public boolean precedesClaimOf(TaskRecord claimed) {
+        return claimNo < claimed.claimNo
+                && (isWaiting() || state == TaskState.RUNNING)
+                && arguments.equals(claimed.arguments);
+    }
+
     /** Returns the attempts without the running one. */
     public List<TaskAttempt> endedAttempts() {
         return state == TaskState.RUNNING ? attempts.subList(0, attempts.size() - 1) : attempts;

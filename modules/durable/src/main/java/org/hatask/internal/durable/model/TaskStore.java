@@ -111,7 +111,7 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Registers a worker, which may then claim tasks.
      *
-     * @param worker a new id
+     * @param worker an id that the store does not have
      * @param incarnation identifies one run of the node
      * @param lease the time from now after which {@link #expire} removes the worker
      */
@@ -120,9 +120,23 @@ public interface TaskStore extends AutoCloseable {
     /**
      * Renews the lease of a worker, so that the lease expires when the given duration has passed from now.
      *
-     * @return false if the worker is not registered; other workers may then have claimed its tasks
+     * @param renewals how many renewals of this worker the store has acknowledged
      */
-    boolean renew(String worker, Duration lease);
+    RenewalResult renew(String worker, Duration lease, long renewals);
+
+    /** Returns a number that changes when another database server takes over. */
+    long serverId();
+
+    /**
+     * Records that this server has the claims of all tasks that the worker executes. A promoted replica may lack some claims, so no worker
+     * can claim a task there until all registered workers have confirmed.
+     *
+     * @param serverId the {@link #serverId} from before the worker read its claims
+     */
+    void confirmClaims(String worker, long serverId);
+
+    /** Returns whether the lease of a registered worker has expired. */
+    boolean hasExpiredLeases();
 
     /** Removes the registration of the worker. Its claimed tasks become {@linkplain #abandoned abandoned}. */
     void release(String worker);

@@ -85,6 +85,7 @@ public final class AttemptJournal implements Journal {
 
     /** Makes each checkpoint include the children that were submitted before it. */
     public void stageWith(Children children) {
+        claimed.markRecordsState();
         staging = children;
     }
 
@@ -125,6 +126,7 @@ public final class AttemptJournal implements Journal {
         if (transaction == null) {
             return null;
         }
+        claimed.markRecordsState();
         return commits.computeIfAbsent(transaction.identity(), identity -> {
             AttemptCommit commit = new AttemptCommit(claimed, transaction);
             transaction.beforeCommit(() -> write(commit));
@@ -235,6 +237,7 @@ public final class AttemptJournal implements Journal {
         if (json == null) {
             return Optional.empty();
         }
+        claimed.markRecordsState();
         try {
             return Optional.of(codec.readCheckpoint(claimed.task(), json.getBytes(StandardCharsets.UTF_8), type));
         } catch (CodecException e) {
@@ -267,6 +270,7 @@ public final class AttemptJournal implements Journal {
                     "Task " + claimed + " was interrupted and has already saved its last checkpoint. Stop the attempt.",
                     new InterruptedException());
         }
+        claimed.markRecordsState();
         Children children = staging;
         Entry checkpoint = new Entry(
                 claimed.record(), JournalStore.Kind.CHECKPOINT, json, children == null ? 0 : children.flush());

@@ -265,7 +265,9 @@ final class ChangeWriter implements AutoCloseable {
         skipped.forEach((id, change) -> {
             TaskRecord stored = records.get(id);
             TaskRecord sent = change.sent;
-            if (stored != null && stored.hasClaimOf(change.claimed.record())) {
+            TaskRecord claim = change.claimed.record();
+            if (stored != null && (stored.hasClaimOf(claim) || stored.precedesClaimOf(claim))) {
+                // The change waits for the row lock, or until the ClaimReconciler has taken the claim back.
                 change.dueNanos = System.nanoTime() + LOCKED_DELAY.toNanos();
             } else if (stored != null
                     && sent != null

@@ -1,7 +1,13 @@
 package org.hatask.internal.durable.worker;
 
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.hatask.TaskState;
@@ -10,46 +16,168 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the tasks that the store lists for this worker with the {@link ClaimedTasks}, and repairs the differences. The comparison is
- * also needed when no task is tracked, because the response to a claim may have been lost. Runs on the poller's thread, so that no
- * claim is in progress. Stateless.
- *
- * <p>A <em>worker</em> is this node's registration in the task store; see {@link WorkerLease}.
+ * Compares the {@link ClaimedTasks} with the store in both directions. A running attempt must have its claim in the store, or else it
+ * takes the claim back or stops. A claim in the store must have its attempt, or else the claim ends. The poller's thread owns the state,
+ * so no claim is in progress during a comparison.
  */
-record ClaimReconciler(
-        TaskStore store, TaskChanges writer, WorkerLease lease, ClaimedTasks claimedTasks, AttemptRunner runner) {
+final class ClaimReconciler {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimReconciler.class);
 
-    void reconcile() {
+    private final TaskStore store;
+    private final TaskChanges writer;
+    private final TaskStoreMonitor storeMonitor;
+    private final WorkerLease lease;
+    private final ClaimedTasks claimedTasks;
+    private final AttemptRunner runner;
+    private final LongSupplier nanoTime;
+    private final AtomicLong requiredConfirmations = new AtomicLong();
+    private long confirmations;
+
+    /** The attempts whose claim the store has lost and that no row protects, each with the time of the detection. */
+    private final Map<ClaimedTask, Long> unprotected = new HashMap<>();
+
+    ClaimReconciler(
+            TaskChanges writer,
+            TaskStoreMonitor storeMonitor,
+            WorkerLease lease,
+            ClaimedTasks claimedTasks,
+            AttemptRunner runner,
+            LongSupplier nanoTime) {
+        this.store = writer.store();
+        this.writer = writer;
+        this.storeMonitor = storeMonitor;
+        this.lease = lease;
+        this.claimedTasks = claimedTasks;
+        this.runner = runner;
+        this.nanoTime = nanoTime;
+    }
+
+    /** Requires a comparison before the next claim. Any thread may call this method. */
+    void requireConfirmation() {
+        requiredConfirmations.incrementAndGet();
+    }
+
+    /** Compares and {@linkplain TaskStore#confirmClaims confirms} the claims if required. Returns whether this node may claim. */
+    boolean confirmIfRequired() {
+        long required = requiredConfirmations.get();
         String worker = lease.worker();
-        if (worker == null) {
-            return;
-        }
-        // Read this list before the store, so that the stored records are at least as new as the list.
-        List<ClaimedTask> unrecorded = claimedTasks.unrecordedTasks();
-        List<TaskRecord> records = store.heldBy(worker);
-        for (TaskRecord record : records) {
-            List<ClaimedTask> claimed = claimedTasks.all().stream()
-                    .filter(each -> each.record().id().equals(record.id()))
-                    .toList();
-            if (claimed.isEmpty()) {
-                recoverOrphan(record);
-            } else if (record.cancelRequested()) {
-                claimed.forEach(this::cancel);
+        if (confirmations < required && worker != null) {
+            long serverId = store.serverId();
+            reconcile(worker);
+            // An interrupted attempt gets as much time to stop as at the end of a lease.
+            long graceNanos = lease.length().toNanos() / 3;
+            if (unprotected.values().stream().allMatch(since -> nanoTime.getAsLong() - since > graceNanos)) {
+                store.confirmClaims(worker, serverId);
+                confirmations = required;
             }
         }
-        Set<String> ids = records.stream().map(TaskRecord::id).collect(Collectors.toSet());
+        return confirmations == required;
+    }
+
+    /** Drops the new claims of tasks that this node already holds. A restore can take the store back without breaking a connection. */
+    List<TaskRecord> withoutRepeatedClaims(List<TaskRecord> claims) {
+        Map<String, Long> held = claimedTasks.all().stream()
+                .map(ClaimedTask::record)
+                .collect(Collectors.toMap(TaskRecord::id, TaskRecord::claimNo, Math::max));
+        List<TaskRecord> fresh = new ArrayList<>();
+        for (TaskRecord claim : claims) {
+            if (claim.claimNo() > held.getOrDefault(claim.id(), 0L)) {
+                fresh.add(claim);
+            } else {
+                storeMonitor.onCommitLost("the claim of task " + claim);
+                requireConfirmation();
+            }
+        }
+        return fresh;
+    }
+
+    void reconcile() {
+        String worker = lease.worker();
+        if (worker != null) {
+            reconcile(worker);
+        }
+    }
+
+    private void reconcile(String worker) {
+        // Read this list before the store, so that the stored records are at least as new as the list.
+        List<ClaimedTask> unrecorded = claimedTasks.unrecordedTasks();
+        Map<String, TaskRecord> held = byId(store.heldBy(worker));
+        List<ClaimedTask> tracked = claimedTasks.all();
+        Map<String, TaskRecord> orphans = new HashMap<>(held);
+        List<ClaimedTask> withoutClaim = new ArrayList<>();
+        for (ClaimedTask claimed : tracked) {
+            TaskRecord stored = held.get(claimed.record().id());
+            orphans.remove(claimed.record().id());
+            if (stored == null || !stored.hasClaimOf(claimed.record())) {
+                withoutClaim.add(claimed);
+            } else if (stored.cancelRequested()) {
+                cancel(claimed);
+            }
+        }
+        unprotected.keySet().retainAll(withoutClaim);
+        Map<String, TaskRecord> rows = byId(
+                store.find(withoutClaim.stream().map(each -> each.record().id()).toList()));
+        withoutClaim.forEach(
+                claimed -> takeBackOrStop(claimed, rows.get(claimed.record().id())));
+        orphans.values().forEach(this::recoverOrphan);
         for (ClaimedTask each : unrecorded) {
             // A task that ran out of memory may have caused the loss of the lease, so its node death stays counted.
             if ((each.hasRunOutOfMemory() || excuse(each))
-                    && !ids.contains(each.record().id())) {
+                    && !held.containsKey(each.record().id())) {
                 claimedTasks.markReconciled(each);
             }
+        }
+    }
+
+    private static Map<String, TaskRecord> byId(List<TaskRecord> records) {
+        return records.stream().collect(Collectors.toMap(TaskRecord::id, task -> task, (first, second) -> first));
+    }
+
+    private void takeBackOrStop(ClaimedTask claimed, @Nullable TaskRecord stored) {
+        TaskRecord claim = claimed.record();
+        boolean isOwnRow = stored != null
+                && stored.claimNo() == claim.claimNo()
+                && Objects.equals(stored.lastNode(), claim.lastNode());
+        // No other attempt follows a committed success, or the failure of a task with onNodeLoss = FAIL.
+        if (!claim.isHeldBy(claimed.worker()) || stored != null && isOwnRow && !stored.isWaiting()) {
+            return;
+        }
+        // The task of an ended worker may have finished elsewhere, and may have been deleted since.
+        boolean isLost =
+                stored == null ? !lease.hasEnded(claimed.worker()) : !isOwnRow && stored.claimNo() <= claim.claimNo();
+        if (isLost && unprotected.putIfAbsent(claimed, nanoTime.getAsLong()) == null) {
+            storeMonitor.onCommitLost("the claim of task " + claimed);
+        }
+        if (stored != null && stored.precedesClaimOf(claim)) {
+            boolean mayContinue = !claimed.dependsOnCommits();
+            // A higher number rejects the writes of the attempt, and still keeps other attempts away until it has
+            // stopped.
+            takeBack(claimed, mayContinue ? claim.claimNo() : claim.claimNo() + 1);
+            if (mayContinue) {
+                return;
+            }
+        }
+        if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
+            runner.cancel(claimed, "the task store no longer has the claim of this attempt");
+        }
+    }
+
+    private void takeBack(ClaimedTask claimed, long claimNo) {
+        TaskRecord claim = claimed.record();
+        UnaryOperator<TaskRecord> rule = stored -> stored.precedesClaimOf(claim)
+                ? claim.edit(draft -> {
+                    draft.claimNo = claimNo;
+                    draft.cancelRequested = stored.cancelRequested();
+                })
+                : stored;
+        if (!store.change(List.of(claim.id()), rule).isEmpty()) {
+            unprotected.remove(claimed);
         }
     }
 
@@ -99,23 +227,29 @@ record ClaimReconciler(
         return task.state() == TaskState.RUNNING && task.nodeDeaths() < TaskSupervisor.DEATHS_TO_PARK - 1;
     }
 
-    /**
-     * Corrects a record that is RUNNING although no attempt is running. Either the store has repeatedly rejected the outcome, or the
-     * response to the claim was lost and the attempt never started.
-     */
+    /** Ends a claim without an attempt. The store has rejected or lost the outcome, or the response to the claim was lost. */
     private void recoverOrphan(TaskRecord record) {
-        boolean executed = claimedTasks.unrecordedTasks().stream().anyMatch(claimed -> claimed.isAttemptOf(record));
-        UnaryOperator<TaskRecord> rule = stored -> executed
-                ? Transitions.markOutcomeUnknown(stored, store.now(), "The executing node could not store the outcome.")
-                : Transitions.release(stored, store.now());
+        boolean rejected =
+                claimedTasks.unrecordedTasks().stream().anyMatch(claimed -> record.hasClaimOf(claimed.record()));
+        UnaryOperator<TaskRecord> rule = stored -> {
+            if (rejected) {
+                return Transitions.markOutcomeUnknown(
+                        stored, store.now(), "The executing node could not store the outcome.");
+            }
+            return claimedTasks.hasExecuted(stored)
+                    ? Transitions.markInterrupted(stored, store.now(), "The task store went back in time.")
+                    : Transitions.release(stored, store.now());
+        };
         // The task may have finished since the record was read.
         for (TaskChange change : writer.change(
                 List.of(record.id()), stored -> stored.hasClaimOf(record) ? rule.apply(stored) : stored)) {
-            if (executed) {
+            if (rejected) {
                 log.warn(
                         "Task {} is marked RUNNING on this node but its outcome could not be stored. "
                                 + "The outcome is now recorded as unknown; check the effects of the task",
                         record);
+            } else if (claimedTasks.hasExecuted(record)) {
+                storeMonitor.onCommitLost("the outcome of task " + record);
             } else {
                 log.warn(
                         "Task {} is marked RUNNING on this node but was never started. "

@@ -2,6 +2,7 @@ package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
 import java.util.List;
+import org.hatask.Role;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -54,6 +55,7 @@ final class ClaimedTask {
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
     private volatile boolean outOfMemory;
+    private volatile boolean recordsState;
 
     // Guarded by this object's monitor.
     private @Nullable String progress;
@@ -143,10 +145,22 @@ final class ClaimedTask {
         attempt = newAttempt;
     }
 
-    /** Returns whether this claim has executed the last attempt of the record. */
-    boolean isAttemptOf(TaskRecord other) {
-        Attempt ownAttempt = attempt;
-        return ownAttempt != null && ownAttempt.taskId().equals(other.id()) && ownAttempt.number() == other.attempt();
+    /** Returns whether the task has promised not to overlap other work, and so must stop when the lease ends. */
+    boolean needsLease() {
+        return task.role() == Role.MASTER
+                || record.isExclusive()
+                || record.flow().ordered()
+                || holdsLimit();
+    }
+
+    /** Records that the attempt uses a transaction, a checkpoint or a batch in the store. */
+    void markRecordsState() {
+        recordsState = true;
+    }
+
+    /** Returns whether the attempt builds on other commits than its claim: its own, or those of the tasks before it in its order. */
+    boolean dependsOnCommits() {
+        return recordsState || record.flow().ordered();
     }
 
     void markOutOfMemory() {

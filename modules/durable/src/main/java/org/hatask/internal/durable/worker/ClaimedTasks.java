@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.FairShares;
@@ -45,6 +47,13 @@ final class ClaimedTasks {
 
     /** A node prefetches as many tasks as it has recently claimed and finished within this time. */
     private static final Duration PREFETCH_WINDOW = Duration.ofMillis(50);
+
+    private static final int STARTS_KEPT = 10_000;
+
+    private record Start(String taskId, Instant claimedAt) {}
+
+    /** The attempts that have ended last, oldest first. */
+    private final Deque<Start> starts = new ArrayDeque<>();
 
     private final int concurrency;
     private final Predicate<String> mayUseExtraSlot;
@@ -161,6 +170,11 @@ final class ClaimedTasks {
         return !closed;
     }
 
+    /** Returns whether this node has recently executed the last attempt of the record. */
+    synchronized boolean hasExecuted(TaskRecord task) {
+        return starts.contains(new Start(task.id(), task.startedAt()));
+    }
+
     /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the final change. */
     synchronized void finish(ClaimedTask claimed) {
         boolean hadSlot = claimed.state().hasSlot();
@@ -187,6 +201,12 @@ final class ClaimedTasks {
     synchronized void remove(ClaimedTask claimed, boolean written) {
         claimed.moveTo(ClaimState.DONE);
         tasks.remove(claimed);
+        if (claimed.attempt() != null) {
+            starts.add(new Start(claimed.record().id(), claimed.record().startedAt()));
+            if (starts.size() > STARTS_KEPT) {
+                starts.remove();
+            }
+        }
         if (!written && claimed.attempt() != null) {
             unrecordedTasks.add(claimed);
         }

@@ -56,6 +56,7 @@ final class TaskPoller {
     private final WorkerLease lease;
     private final ClaimedTasks claimedTasks;
     private final AttemptRunner runner;
+    private final ClaimReconciler reconciler;
     private final DurableDependencies dependencies;
     private final ClusterLimits limits;
     private final ClaimPacer pacer;
@@ -77,6 +78,7 @@ final class TaskPoller {
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             AttemptRunner runner,
+            ClaimReconciler reconciler,
             DurableDependencies dependencies,
             ClusterLimits limits,
             ClaimPacer pacer,
@@ -86,6 +88,7 @@ final class TaskPoller {
         this.lease = lease;
         this.claimedTasks = claimedTasks;
         this.runner = runner;
+        this.reconciler = reconciler;
         this.dependencies = dependencies;
         this.limits = limits;
         this.pacer = pacer;
@@ -199,8 +202,9 @@ final class TaskPoller {
         List<TaskRecord> records = store.claim(request, pacer::retrySoon);
         lastClaimWasFull = records.size() == atMost;
         successfulClaims += records.isEmpty() ? 0 : 1;
-        List<ClaimedTask> claimed =
-                records.stream().map(record -> toClaimed(record, request)).toList();
+        List<ClaimedTask> claimed = reconciler.withoutRepeatedClaims(records).stream()
+                .map(record -> toClaimed(record, request))
+                .toList();
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
         if (records.size() < atMost) {

@@ -2,6 +2,7 @@ package org.hatask.internal.durable.worker;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +23,10 @@ public final class TaskStoreMonitor {
      */
     private static final int TICKS_UNTIL_OUTAGE = 12;
 
+    private static final Duration LOST_COMMIT_REPORTED_FOR = Duration.ofHours(1);
+
     private final Clock clock;
+    private @Nullable Instant wentBackAt;
     private boolean requestPending;
     private int ticksSinceRequest;
     private int responses;
@@ -77,6 +81,22 @@ public final class TaskStoreMonitor {
     /** Returns the current outage, or null while the store responds. */
     public synchronized @Nullable TaskStoreOutage outage() {
         return outage;
+    }
+
+    /** Reports that the store lacks a write that it has acknowledged. */
+    synchronized void onCommitLost(String write) {
+        wentBackAt = clock.instant();
+        log.warn(
+                "The task store went back in time: it lacks {}. Submitted tasks may be lost, and finished tasks may run again. "
+                        + "Check the work that was done before the failover or restore of the database",
+                write);
+    }
+
+    /** Returns when this node last detected a lost commit, or null if that was not in the last hour. */
+    public synchronized @Nullable Instant wentBackAt() {
+        return wentBackAt != null && clock.instant().isBefore(wentBackAt.plus(LOST_COMMIT_REPORTED_FOR))
+                ? wentBackAt
+                : null;
     }
 
     public synchronized void setCleanupBlocker(@Nullable CleanupBlocker blocker) {

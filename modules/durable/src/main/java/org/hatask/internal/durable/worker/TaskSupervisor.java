@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -39,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * while the store shows that their node {@linkplain EndedWorker#mayStillRun may still run} them.
  *
  * <p>A node is lost when its lease has expired. A node that dies or leaves the cluster without draining is lost immediately. After a
- * store outage, no lease is expired until every node has had time to renew its lease.
+ * store outage, only a death counts until every node has had time to renew its lease and to join again.
  *
  * <p>This object's lock lets one thread supervise at a time. Other threads report departed and dead nodes through concurrent
  * collections.
@@ -123,7 +124,9 @@ public final class TaskSupervisor implements ClusterListener {
         IndependentSteps steps = new IndependentSteps();
         boolean anyDied = !deadIncarnations.isEmpty();
         steps.run(() -> releaseWorkers(deadIncarnations, /* haveDied= */ true));
-        steps.run(() -> releaseWorkers(departedIncarnations, /* haveDied= */ false));
+        if (!departedIncarnations.isEmpty() && holdsAfterRenewal(lease::isSettled)) {
+            steps.run(() -> releaseWorkers(departedIncarnations, /* haveDied= */ false));
+        }
         steps.run(this::expireLeases);
         steps.run(() -> {
             // After a death, another node may have been first to release tasks that only this node can run.
@@ -134,9 +137,14 @@ public final class TaskSupervisor implements ClusterListener {
         steps.throwIfFailed();
     }
 
+    /** Checks a condition of this node's lease. The store may have stood still or gone back in time since the last regular renewal. */
+    private boolean holdsAfterRenewal(BooleanSupplier condition) {
+        return condition.getAsBoolean() && lease.renew() && condition.getAsBoolean();
+    }
+
     private void expireLeases() {
         Instant time = store.now();
-        if (isClockStable(time) && lease.isStable()) {
+        if (isClockStable(time) && store.hasExpiredLeases() && holdsAfterRenewal(lease::isStable)) {
             // The store expires nothing if its clock has passed this time, which covers a jump after the check above.
             store.expire(time.plus(MAX_CLOCK_JUMP));
         }

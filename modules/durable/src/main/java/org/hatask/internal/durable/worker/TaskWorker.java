@@ -140,8 +140,9 @@ public final class TaskWorker {
                 onWritten.andThen(this::signalIfReturned),
                 this::onCapacityChanged);
         pacer = new ClaimPacer(this::schedule, pollJob::runSoon, nanoTime);
-        poller = new TaskPoller(store, lease, claimedTasks, runner, dependencies, limits, pacer, settings, nanoTime);
-        reconciler = new ClaimReconciler(store, writer, lease, claimedTasks, runner);
+        reconciler = new ClaimReconciler(writer, storeMonitor, lease, claimedTasks, runner, nanoTime);
+        poller = new TaskPoller(
+                store, lease, claimedTasks, runner, reconciler, dependencies, limits, pacer, settings, nanoTime);
     }
 
     public void start() {
@@ -169,6 +170,7 @@ public final class TaskWorker {
     }
 
     private void onLeaseChanged() {
+        reconciler.requireConfirmation();
         tickJob.runSoon();
         pollJob.runSoon();
     }
@@ -229,11 +231,13 @@ public final class TaskWorker {
         Map<TaskDefinition, Announcement> unclaimed = new HashMap<>();
         announced.keySet().forEach(task -> unclaimed.put(task, announced.remove(task)));
         try {
-            if (poller.claimDue(name -> registry.find(name).ifPresent(unclaimed::remove))) {
+            if (reconciler.confirmIfRequired()
+                    && poller.claimDue(name -> registry.find(name).ifPresent(unclaimed::remove))) {
                 pollJob.runSoon();
             }
         } catch (RuntimeException e) {
-            roundsToSkip = 0; // The claim may have succeeded in the store.
+            reconciler.requireConfirmation();
+            roundsToSkip = 0; // The store may still be executing the claim.
             throw e;
         } finally {
             unclaimed.forEach(signals::signalDue);
@@ -293,17 +297,15 @@ public final class TaskWorker {
     }
 
     /**
-     * Handles the tasks whose lease may have expired, because other nodes may claim them soon. Waiting tasks are released, and running
-     * tasks are interrupted. A task with {@code onNodeLoss = FAIL} continues, because no other node restarts such a task. Such a task
-     * is interrupted only if other work would overlap it, because it is exclusive or has a concurrency limit.
+     * Handles the tasks whose lease may have expired. Waiting tasks are released, and tasks that need the lease are interrupted. The others
+     * outlast a store outage, and are interrupted only when it is certain that they will be started again.
      */
     private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
         for (ClaimedTask claimed : claimedTasks.all()) {
-            if (!lease.isHeldBy(claimed.worker())
-                    && (claimed.record().rerunsOnNodeLoss()
-                            || claimed.record().isExclusive()
-                            || claimed.limits().stream().anyMatch(limit -> limit.concurrency() > 0))) {
+            if (claimed.needsLease()
+                    ? !lease.isHeldBy(claimed.worker())
+                    : lease.hasEnded(claimed.worker()) && claimed.record().rerunsOnNodeLoss()) {
                 runner.cancel(claimed, "the worker lease of this node could not be renewed");
             }
         }

@@ -5,6 +5,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -23,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>The store counts the lease from the arrival of a renewal. This node counts from the time of sending, and uses only two thirds of
  * the length. The lease therefore ends on this node first, without a comparison of clocks, even if the process was paused.
  *
- * <p>The lease's thread owns the state; any thread may read the state.
+ * <p>This object's lock allows one renewal at a time; any thread may read the state.
  */
 public final class WorkerLease {
 
@@ -41,7 +43,9 @@ public final class WorkerLease {
     private final Runnable onChanged;
     private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-durable-lease-"));
     private int registrations;
+    private long renewals;
     private int ticksUntilRenewal;
+    private volatile long unsettledUntilNanos;
     private volatile @Nullable Renewal lastRenewal;
 
     /**
@@ -53,7 +57,7 @@ public final class WorkerLease {
 
     /**
      * @param storeMonitor receives the result of each renewal
-     * @param onChanged runs on the lease's thread when the lease has ended, is held again, or has a new worker id
+     * @param onChanged runs when the lease has ended, is held again or has a new worker id, and when the store may have lost claims
      */
     WorkerLease(
             TaskStore store,
@@ -68,6 +72,7 @@ public final class WorkerLease {
         this.length = length;
         this.nanoTime = nanoTime;
         this.onChanged = onChanged;
+        unsettledUntilNanos = nanoTime.getAsLong();
     }
 
     void start() {
@@ -75,47 +80,94 @@ public final class WorkerLease {
         thread.scheduleWithFixedDelay(this::tick, 0, tick, TimeUnit.NANOSECONDS);
     }
 
-    void tick() {
+    synchronized void tick() {
         if (--ticksUntilRenewal <= 0) {
             renew();
         }
     }
 
-    void renew() {
+    /** Renews the lease or registers this node, and returns whether the store has responded. */
+    synchronized boolean renew() {
+        if (thread.isShutdown()) {
+            return false;
+        }
         try {
             storeMonitor.onRequestSent();
             Renewal before = lastRenewal;
-            long sendNanos = nanoTime.getAsLong();
-            boolean wasHeld = false;
-            if (before != null && store.renew(before.worker(), length)) {
-                // Checked after the response, because the renewals of other nodes may have been as slow.
-                wasHeld = isHeld();
-                lastRenewal = new Renewal(before.worker(), sendNanos, wasHeld ? before.heldSinceNanos() : sendNanos);
-            } else {
-                if (before != null) {
-                    log.info(
-                            "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
-                            before.worker());
-                    lastRenewal = null;
-                    onChanged.run(); // Another node may already be executing the tasks that run here.
-                }
-                String worker = node.incarnation() + "." + ++registrations;
-                sendNanos = nanoTime.getAsLong();
-                store.register(worker, node.id(), node.incarnation(), length);
-                lastRenewal = new Renewal(worker, sendNanos, sendNanos);
+            boolean wasHeld = before != null && renewAfter(before);
+            if (lastRenewal == null) {
+                register(node.incarnation() + "." + ++registrations);
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;
             storeMonitor.onResponse();
             if (!wasHeld) {
                 onChanged.run();
             }
+            return true;
         } catch (RuntimeException | Error e) {
             if (e instanceof Error) {
                 GuardedScheduler.logFailure(e);
             }
             // Keep the thread running. The next renewal may succeed, and no task starts without a lease.
             storeMonitor.onFailure(String.valueOf(e.getMessage()));
+            unsettle();
+            return false;
         }
+    }
+
+    /** Renews the lease, and returns whether it was held without a gap in the same store. */
+    private boolean renewAfter(Renewal before) {
+        long sendNanos = nanoTime.getAsLong();
+        RenewalResult result = store.renew(before.worker(), length, renewals);
+        // Measured after the response, because the renewals of other nodes may have been as slow.
+        long gapNanos = nanoTime.getAsLong() - before.sentNanos();
+        boolean wasHeld = result == RenewalResult.RENEWED && isHeld();
+        if (!wasHeld || gapNanos > length.toNanos() / RENEWALS_PER_LEASE * 4 / 3) {
+            unsettle();
+        }
+        if (result == RenewalResult.ENDED
+                || result == RenewalResult.MISSING && gapNanos > EndedWorker.RETENTION.toNanos()) {
+            log.info(
+                    "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
+                    before.worker());
+            lastRenewal = null;
+            onChanged.run(); // Another node may already be executing the tasks that run here.
+        } else if (result == RenewalResult.MISSING) {
+            storeMonitor.onCommitLost("the registration of worker " + before.worker());
+            register(before.worker());
+        } else {
+            if (result == RenewalResult.BEHIND) {
+                storeMonitor.onCommitLost("a lease renewal of worker " + before.worker());
+            }
+            renewals++;
+            lastRenewal = new Renewal(before.worker(), sendNanos, wasHeld ? before.heldSinceNanos() : sendNanos);
+        }
+        return wasHeld;
+    }
+
+    private void register(String worker) {
+        long sendNanos = nanoTime.getAsLong();
+        renewals = 0;
+        store.register(worker, node.id(), node.incarnation(), length);
+        lastRenewal = new Renewal(worker, sendNanos, sendNanos);
+    }
+
+    private void unsettle() {
+        unsettledUntilNanos = nanoTime.getAsLong() + length.toNanos();
+    }
+
+    /**
+     * Returns whether no renewal has failed or was late during the last lease length. Unlike {@link #isStable}, this also shows an outage
+     * that has ended sessions, but no lease.
+     */
+    boolean isSettled() {
+        return nanoTime.getAsLong() - unsettledUntilNanos >= 0;
+    }
+
+    /** Returns whether the store has reported the end of this worker. An outage alone ends no worker. */
+    boolean hasEnded(String worker) {
+        Renewal current = lastRenewal;
+        return current == null || !current.worker().equals(worker);
     }
 
     /** Returns the worker id under which this node may hold tasks now, or null if the lease may have ended. */

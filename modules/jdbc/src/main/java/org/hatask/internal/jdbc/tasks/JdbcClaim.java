@@ -88,7 +88,7 @@ final class JdbcClaim {
                     (priority, GREATEST((SELECT CAST(:overdueBefore AS timestamptz)), due_at), {now})) r (rank, first_at, last_at)
                 WHERE task NOT IN (SELECT p.name FROM {control} p WHERE p.cluster = {cluster} AND p.paused)
                   AND due_at IS NOT NULL AND first_at <= last_at
-                  AND {workerIsActive}),
+                  AND {workerMayClaim}),
             asked AS (SELECT CAST(:atMost AS int8) AS n)
             UPDATE {tasks}
             SET state = 'RUNNING', worker_id = :worker, last_node_id = :node,
@@ -154,7 +154,7 @@ final class JdbcClaim {
             SELECT {columns}, worker_id, running_attempt FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND CONCAT(id, '/', claim_no) IN (:candidates)
               AND {filter {waiting} AND due_at <= {now} AND NOT {outdated}}
-              AND {workerIsActive}
+              AND {workerMayClaim}
             ORDER BY id LIMIT :atMost FOR UPDATE SKIP LOCKED
             """;
 

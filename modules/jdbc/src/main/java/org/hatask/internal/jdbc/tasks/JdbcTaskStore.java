@@ -27,6 +27,7 @@ import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -375,8 +376,25 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
-    public boolean renew(String worker, Duration lease) {
-        return workers.renew(worker, lease);
+    public RenewalResult renew(String worker, Duration lease, long renewals) {
+        return workers.renew(worker, lease, renewals);
+    }
+
+    @Override
+    public long serverId() {
+        return connections
+                .query("SELECT {serverId}", Map.of(), row -> row.getLong(1))
+                .get(0);
+    }
+
+    @Override
+    public void confirmClaims(String worker, long serverId) {
+        workers.confirmClaims(worker, serverId);
+    }
+
+    @Override
+    public boolean hasExpiredLeases() {
+        return workers.hasExpiredLeases();
     }
 
     @Override

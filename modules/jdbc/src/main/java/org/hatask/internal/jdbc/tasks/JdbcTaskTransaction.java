@@ -5,6 +5,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -50,7 +51,7 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     private static final String RESTORE_IN_MYSQL = "SET wait_timeout = @ha_wait_timeout";
 
     private static final String IS_HELD =
-            "id = :id AND {filter claim_no = :claim_no AND state = 'RUNNING' AND NOT cancel_requested}";
+            "id = :id AND {filter claim_no = :claim_no AND last_node_id = :last_node_id AND state = 'RUNNING' AND NOT cancel_requested}";
 
     private static final String LOCK_CLAIM = "SELECT id FROM {tasks} {primaryKey} WHERE " + IS_HELD + " FOR UPDATE";
 
@@ -118,7 +119,8 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     }
 
     private static Map<String, ?> claimOf(TaskRecord task) {
-        return Map.of("id", task.id(), "claim_no", task.claimNo());
+        return Map.of(
+                "id", task.id(), "claim_no", task.claimNo(), "last_node_id", Objects.requireNonNull(task.lastNode()));
     }
 
     /** Returns whether the statement returns a row. In PostgreSQL, the settings are sent in the same round trip. */

@@ -34,7 +34,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
     private static final Logger log = LoggerFactory.getLogger(JournalTables.class);
 
     private static final String CLAIMS = """
-            SELECT id, claim_no FROM {tasks} {primaryKey} WHERE id IN (:ids) AND {filter state = 'RUNNING'} ORDER BY id
+            SELECT id, claim_no, last_node_id FROM {tasks} {primaryKey} WHERE id IN (:ids) AND {filter state = 'RUNNING'} ORDER BY id
             """;
 
     private static final String LOCK_CLAIMS = CLAIMS + " FOR UPDATE";

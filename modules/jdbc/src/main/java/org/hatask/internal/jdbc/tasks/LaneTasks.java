@@ -58,7 +58,7 @@ final class LaneTasks {
 
     private static final String LOCK = """
             SELECT %s {primaryKey}
-            WHERE id IN (:ids) AND {workerIsActive}
+            WHERE id IN (:ids) AND {workerMayClaim}
             FOR UPDATE SKIP LOCKED
             """.formatted(COLUMNS.replace("#", ""));
 

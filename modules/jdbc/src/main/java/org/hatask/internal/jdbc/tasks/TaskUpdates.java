@@ -19,6 +19,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Changes stored tasks. A success is written on the condition that its claim still holds. Every other change locks the row, applies a rule
@@ -40,7 +41,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
             """;
 
     private static final String LOCK_CLAIMS = """
-            SELECT id, claim_no FROM {tasks} {primaryKey}
+            SELECT id, claim_no, last_node_id FROM {tasks} {primaryKey}
             WHERE id IN (:ids) AND {filter state = 'RUNNING' AND NOT cancel_requested} ORDER BY id FOR UPDATE SKIP LOCKED
             """;
 
@@ -51,7 +52,16 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     /** The columns that identify a claim, and those that a success changes. */
     static final List<Column> SUCCESS_COLUMNS = Stream.of(
-                    "id", "claim_no", "state", "ended_at", "failed_at", "attempts", "progress", "result", "failure")
+                    "id",
+                    "claim_no",
+                    "last_node_id",
+                    "state",
+                    "ended_at",
+                    "failed_at",
+                    "attempts",
+                    "progress",
+                    "result",
+                    "failure")
             .map(Column::named)
             .toList();
 
@@ -62,7 +72,8 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
                 DELETE FROM {tasks} WHERE id = ANY (ARRAY(
                     SELECT held.id FROM s, LATERAL (
                         SELECT id FROM {tasks}
-                        WHERE id = s.id AND {filter claim_no = s.claim_no AND state = 'RUNNING' AND NOT cancel_requested} FOR UPDATE SKIP LOCKED) held))
+                        WHERE id = s.id AND {filter claim_no = s.claim_no AND last_node_id = s.last_node_id
+                                                    AND state = 'RUNNING' AND NOT cancel_requested} FOR UPDATE SKIP LOCKED) held))
                 RETURNING *)
             INSERT INTO {history} (cluster, %s)
             SELECT ended.cluster, %s FROM ended JOIN s ON s.id = ended.id
@@ -116,9 +127,13 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     /** Runs a query for the claims of the tasks. The result tests whether the query has found the claim of a task. */
     static Predicate<TaskRecord> readClaims(SqlSession session, String query, List<TaskRecord> tasks)
             throws SQLException {
-        Set<Map.Entry<String, Long>> claims = Set.copyOf(session.query(
-                query, Map.of("ids", ids(tasks)), row -> Map.entry(row.getString("id"), row.getLong("claim_no"))));
-        return task -> claims.contains(Map.entry(task.id(), task.claimNo()));
+        // A store that went back in time can give the same number to a second node.
+        record Claim(String id, long number, @Nullable String node) {}
+        Set<Claim> claims = Set.copyOf(session.query(
+                query,
+                Map.of("ids", ids(tasks)),
+                row -> new Claim(row.getString("id"), row.getLong("claim_no"), row.getString("last_node_id"))));
+        return task -> claims.contains(new Claim(task.id(), task.claimNo(), task.lastNode()));
     }
 
     /** Implements {@link TaskStore#change(Collection, UnaryOperator, Function)}. */

@@ -6,6 +6,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.RenewalResult;
+import org.hatask.internal.jdbc.SqlCallback;
+import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.text.OneLine;
 
 /**
@@ -15,19 +18,22 @@ import org.hatask.internal.text.OneLine;
  */
 record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseConnections) {
 
-    /** How long the row of an ended worker is kept for the recovery of its tasks. */
-    private static final Duration RETENTION = Duration.ofHours(1);
-
     private static final String ACTIVE = " WHERE cluster = {cluster} AND recover_after IS NULL";
     private static final String OF_NODE = " WHERE cluster = {cluster} AND incarnation = :incarnation";
     private static final String END_NOW = "UPDATE {workers} SET recover_after = {now}";
 
     private static final String REGISTER = """
-            INSERT INTO {workers} (cluster, id, node_id, incarnation, lease_until)
-            VALUES ({cluster}, :id, :node, :incarnation, {nowPlus :lease})
+            INSERT INTO {workers} (cluster, id, node_id, incarnation, lease_until, server_id)
+            VALUES ({cluster}, :id, :node, :incarnation, {nowPlus :lease}, {serverId})
             """;
     private static final String RENEW =
-            "UPDATE {workers} SET lease_until = {nowPlus :lease}" + ACTIVE + " AND id = :id";
+            "UPDATE {workers} SET lease_until = {nowPlus :lease}, renewals = GREATEST(renewals, :renewals + 1)" + ACTIVE
+                    + " AND id = :id";
+    private static final String RENEW_IF_CURRENT = RENEW + " AND renewals >= :renewals AND server_id = {serverId}";
+    private static final String SELECT_RENEWALS =
+            "SELECT renewals FROM {workers} WHERE cluster = {cluster} AND id = :id";
+    private static final String CONFIRM = "UPDATE {workers} SET server_id = :server" + ACTIVE + " AND id = :id";
+    private static final String EXPIRED = ACTIVE + " AND lease_until <= {now}";
     private static final String END_DEAD = END_NOW + OF_NODE + " AND (recover_after IS NULL OR recover_after > {now})";
     private static final String END_CUT_OFF =
             "UPDATE {workers} SET recover_after = lease_until" + OF_NODE + " AND recover_after IS NULL";
@@ -38,21 +44,41 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
     private static final String PRUNE = "DELETE FROM {workers} WHERE cluster = {cluster} AND recover_after < :before";
 
     void register(String id, String node, String incarnation, Duration lease) {
-        if (!renew(id, lease)) {
-            writeLease(
-                    REGISTER,
-                    lease,
-                    Map.of("id", id, "node", node, "incarnation", incarnation, "lease", lease.toMillis()));
-        }
+        Map<String, ?> values =
+                Map.of("id", id, "node", node, "incarnation", incarnation, "lease", lease.toMillis(), "renewals", 0L);
+        writeLease(lease, session -> session.update(RENEW, values) > 0 || session.update(REGISTER, values) > 0);
     }
 
-    boolean renew(String id, Duration lease) {
-        return writeLease(RENEW, lease, Map.of("id", id, "lease", lease.toMillis()));
+    RenewalResult renew(String id, Duration lease, long renewals) {
+        Map<String, ?> values = Map.of("id", id, "lease", lease.toMillis(), "renewals", renewals);
+        return writeLease(lease, session -> {
+            if (session.update(RENEW_IF_CURRENT, values) > 0) {
+                return RenewalResult.RENEWED;
+            }
+            List<Long> stored = session.query(SELECT_RENEWALS, values, row -> row.getLong(1));
+            if (stored.isEmpty()) {
+                return RenewalResult.MISSING;
+            }
+            if (session.update(RENEW, values) == 0) {
+                return RenewalResult.ENDED;
+            }
+            return stored.get(0) < renewals ? RenewalResult.BEHIND : RenewalResult.UNCONFIRMED;
+        });
     }
 
-    private boolean writeLease(String sql, Duration lease, Map<String, ?> parameters) {
+    private <T> T writeLease(Duration lease, SqlCallback<SqlSession, T> write) {
         // A connection that hangs must leave time for another attempt before the lease expires.
-        return leaseConnections.runAutoCommit(lease.dividedBy(5), session -> session.update(sql, parameters) > 0);
+        return leaseConnections.runAutoCommit(lease.dividedBy(5), write);
+    }
+
+    void confirmClaims(String id, long serverId) {
+        update(CONFIRM, Map.of("id", id, "server", serverId));
+    }
+
+    boolean hasExpiredLeases() {
+        return !connections
+                .query("SELECT id FROM {workers}" + EXPIRED, Map.of(), row -> true)
+                .isEmpty();
     }
 
     void markStopping(String incarnation) {
@@ -68,11 +94,11 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
     }
 
     void expire(Instant latest) {
-        update(END_NOW + ACTIVE + " AND lease_until <= {now} AND {now} <= :latest", Map.of("latest", latest));
+        update(END_NOW + EXPIRED + " AND {now} <= :latest", Map.of("latest", latest));
     }
 
     void prune(Instant now) {
-        update(PRUNE, Map.of("before", now.minus(RETENTION)));
+        update(PRUNE, Map.of("before", now.minus(EndedWorker.RETENTION)));
     }
 
     private boolean update(String sql, Map<String, ?> parameters) {

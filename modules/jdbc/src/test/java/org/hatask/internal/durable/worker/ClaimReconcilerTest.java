@@ -1,7 +1,6 @@
 package org.hatask.internal.durable.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.verify;
@@ -38,11 +37,11 @@ class ClaimReconcilerTest {
         when(lease.worker()).thenReturn("w.1");
         ClaimedTask unrecorded = mock();
         when(unrecorded.record()).thenReturn(running);
-        when(unrecorded.isAttemptOf(any())).thenReturn(true);
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
 
-        new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock()).reconcile();
+        new ClaimReconciler(EngineInternals.writer(store), mock(), lease, claimedTasks, mock(), System::nanoTime)
+                .reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
     }
@@ -62,8 +61,8 @@ class ClaimReconcilerTest {
         when(unrecorded.record()).thenReturn(frozen);
         ClaimedTasks claimedTasks = mock();
         when(claimedTasks.unrecordedTasks()).thenReturn(List.of(unrecorded));
-        ClaimReconciler reconciler =
-                new ClaimReconciler(store, EngineInternals.writer(store), lease, claimedTasks, mock());
+        ClaimReconciler reconciler = new ClaimReconciler(
+                EngineInternals.writer(store), mock(), lease, claimedTasks, mock(), System::nanoTime);
 
         TaskRecord rerun = store.change("d1", takeOver).orElseThrow().after();
         reconciler.reconcile();

@@ -53,7 +53,7 @@ class TaskSupervisorTest {
     private final SettableClock clock = new SettableClock();
     private final TaskStore store = stores.openWithClock(clock);
     private final WorkerLease lease = new WorkerLease(
-            store, new TaskStoreMonitor(Clock.systemUTC()), SELF, Duration.ofMinutes(1), System::nanoTime, () -> {});
+            store, new TaskStoreMonitor(Clock.systemUTC()), SELF, Duration.ofMinutes(1), () -> 0, () -> {});
     private final List<TaskReassignedEvent> events = new ArrayList<>();
     private final AtomicInteger changed = new AtomicInteger();
     private final ClusterState cluster = new ClusterState(SELF, Runnable::run);
@@ -356,6 +356,31 @@ class TaskSupervisorTest {
         renewForOneLength(shorter);
         watching.supervise();
         assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
+    }
+
+    @Test
+    void aNodeThatHasLeftDuringAnOutageGetsALeaseLengthToReturn() {
+        WorkerLease own = new WorkerLease(
+                store,
+                new TaskStoreMonitor(clock),
+                node("c", NodeState.UP),
+                Duration.ofSeconds(15),
+                nanos::get,
+                () -> {});
+        TaskSupervisor watching = new TaskSupervisor(
+                store, EngineInternals.writer(store), own, nanos::get, events::add, () -> {}, limited::contains);
+        cluster.addListener(watching);
+        own.renew();
+        TaskRecord before = running("t", 1);
+
+        nanos.addAndGet(Duration.ofSeconds(7).toNanos());
+        cluster.setMembers(List.of(SELF), OperatorCommands.NONE);
+        watching.supervise();
+        assertThat(task("t")).isEqualTo(before);
+
+        renewForOneLength(own);
+        watching.supervise();
+        assertThat(task("t").state()).isEqualTo(TaskState.PENDING);
     }
 
     private void renewForOneLength(WorkerLease renewed) {

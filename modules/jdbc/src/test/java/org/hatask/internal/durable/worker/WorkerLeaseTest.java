@@ -126,7 +126,7 @@ class WorkerLeaseTest {
                     return call.callRealMethod();
                 })
                 .when(store)
-                .renew("abc.1", LENGTH);
+                .renew("abc.1", LENGTH, 5);
 
         lease.renew();
 
@@ -145,6 +145,20 @@ class WorkerLeaseTest {
         assertThat(lease.isHeldBy("abc.1")).isFalse();
         assertThat(store.workers()).containsExactly("abc.2");
         assertThat(told).hasValueGreaterThan(before);
+    }
+
+    @Test
+    void aWorkerWhoseRowHasVanishedKeepsItsIdAndReportsTheLossForAnHour() {
+        renewForOneLength();
+        stores.jdbc().update("DELETE FROM ha_worker");
+
+        lease.renew();
+
+        assertThat(store.workers()).containsExactly("abc.1");
+        assertThat(lease.isStable()).isFalse();
+        assertThat(watch.wentBackAt()).isEqualTo(time.instant());
+        nanos.addAndGet(Duration.ofHours(1).toNanos());
+        assertThat(watch.wentBackAt()).isNull();
     }
 
     @Test

@@ -41,6 +41,7 @@ import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -930,7 +931,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .filter(task -> !written.contains(task.id()))
                         .forEach(task -> eventually(
                                 () -> assertThat(store.succeed(List.of(task))).containsExactly(task.id())));
-                store.renew(me.worker(), LEASE);
+                store.renew(me.worker(), LEASE, 0);
                 store.expire(store.now().plusSeconds(60));
                 store.runMaintenance();
             }
@@ -1210,7 +1211,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 TaskRecord claimed =
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
 
-                assertThat(store.renew("w.1", LEASE)).isTrue();
+                assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
                 assertThat(TestWrites.write(store.reserved(), Transitions.markSucceeded(claimed, store.now(), "1")))
                         .isTrue();
                 assertThat(taken.isValid(10)).isTrue();

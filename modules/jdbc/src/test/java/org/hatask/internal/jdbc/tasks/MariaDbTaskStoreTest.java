@@ -16,6 +16,7 @@ import javax.sql.DataSource;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
@@ -145,7 +146,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             assertThat(store.claim(request("w.1", ALL, 10))).hasSize(1);
             store.pause("mail");
             store.pause("mail");
-            assertThat(store.renew("w.1", LEASE)).isTrue();
+            assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
         }
     }
 }

@@ -17,6 +17,7 @@ import javax.sql.DataSource;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
@@ -179,7 +180,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         TaskStore reserved = newest.reserved();
                         TaskRecord claimed =
                                 reserved.claim(request("w.1", ALL, 1)).get(0);
-                        return newest.renew("w.1", LEASE)
+                        return newest.renew("w.1", LEASE, 0) == RenewalResult.RENEWED
                                 && TestWrites.write(reserved, Transitions.markSucceeded(claimed, reserved.now(), "1"));
                     }))
                     .isTrue();
@@ -201,7 +202,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
             sessions.demoteOpenSessions();
 
-            assertThat(store.renew("w.1", LEASE)).isTrue();
+            assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
             store.submit(List.of(task("mail").build(store)));
             assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
         }

@@ -46,6 +46,7 @@ import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -452,13 +453,50 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aWorkerThatIsNotRegisteredCannotRenew() {
-        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.MISSING);
         register("w.1");
-        assertThat(store.renew("w.1", LEASE)).isTrue();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
         assertThat(store.workers()).containsExactly("w.1");
         store.release("w.1");
-        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
         assertThat(store.workers()).isEmpty();
+    }
+
+    @Test
+    void aRenewalFindsThatAnEarlierOneIsLost() {
+        register("w.1");
+        assertThat(store.renew("w.1", LEASE, 1)).isEqualTo(RenewalResult.BEHIND);
+        assertThat(store.renew("w.1", LEASE, 2)).isEqualTo(RenewalResult.RENEWED);
+    }
+
+    @Test
+    void noWorkerClaimsOnAnotherServerUntilAllHaveConfirmedOrEnded() {
+        List.of("w.1", "w.2", "w.3").forEach(this::register);
+        submit(task("mail").build(store));
+        store.confirmClaims("w.2", store.serverId() + 1);
+        store.confirmClaims("w.3", store.serverId() + 1);
+        store.release("w.3");
+
+        assertThat(store.renew("w.2", LEASE, 0)).isEqualTo(RenewalResult.UNCONFIRMED);
+        assertThat(store.claim(request("w.1", ALL, 1))).isEmpty();
+
+        store.confirmClaims("w.2", store.serverId());
+        assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
+    }
+
+    @Test
+    void aLostClaimCannotWriteAlthoughAnotherNodeHasGotTheSameNumber() {
+        register("w.1");
+        TaskRecord lost =
+                submit(task("mail").build(store)).claimedBy(new Lease("w.2", "n2"), store.now(), 0, NodeLoss.RERUN);
+        assertThat(store.claim(request("w.1", ALL, 1)))
+                .extracting(TaskRecord::claimNo)
+                .containsExactly(lost.claimNo());
+
+        assertThat(store.journal().write(List.of(new JournalStore.Entry(lost, JournalStore.Kind.CHECKPOINT, "1", 0))))
+                .isEmpty();
+        assertThat(store.succeed(List.of(Transitions.markSucceeded(lost, store.now(), "1"))))
+                .isEmpty();
     }
 
     @Test
@@ -470,7 +508,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(store.releaseNode("first", false)).isTrue();
         assertThat(store.endedWorkers()).containsExactly(new EndedWorker("w.1", false, true));
         assertThat(store.incarnations()).containsExactly("second");
-        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
         assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
 
         store.markStopping("first");
@@ -500,7 +538,7 @@ public abstract class TaskStoreConformanceTest {
             store.expire(store.now().plusSeconds(60));
             assertThat(store.workers()).containsExactly("w.2");
         });
-        assertThat(store.renew("w.1", LEASE)).isFalse();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
     }
 
     @Test
@@ -508,7 +546,7 @@ public abstract class TaskStoreConformanceTest {
         registerBriefly("w.1", Duration.ofMillis(1));
         Instant start = store.now();
         eventually(() -> assertThat(store.now()).isAfter(start.plusMillis(5)));
-        assertThat(store.renew("w.1", LEASE)).isTrue();
+        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
         store.expire(store.now().plusSeconds(60));
         assertThat(store.workers()).containsExactly("w.1");
     }

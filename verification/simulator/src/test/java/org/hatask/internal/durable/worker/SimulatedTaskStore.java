@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -77,8 +78,12 @@ final class SimulatedTaskStore {
         leaseEnds.put(worker, now().plus(lease));
     }
 
-    public boolean renew(String worker, Duration lease) {
-        return leaseEnds.replace(worker, now().plus(lease)) != null;
+    public RenewalResult renew(String worker, Duration lease, long renewals) {
+        return leaseEnds.replace(worker, now().plus(lease)) != null ? RenewalResult.RENEWED : RenewalResult.ENDED;
+    }
+
+    public boolean hasExpiredLeases() {
+        return leaseEnds.values().stream().anyMatch(end -> !end.isAfter(now()));
     }
 
     public void release(String worker) {
