@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import kotlin.KotlinVersion;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TaskResultException;
@@ -80,6 +81,14 @@ class ChangedValuesTest {
         assertThat(call("move", "noted", 1L, 2L)).containsExactly(null, 1L, 2L);
         assertThat(call("move", "optional", 1L, 2L)).containsExactly(1L, 2L, Optional.empty());
         assertUnreadable(() -> call("move", "flagged", 1L, 2L), "urgent is missing");
+    }
+
+    @Test
+    void aParameterOfKotlinAcceptsNullOnlyIfItsTypeDoes() throws Exception {
+        assertThat(KotlinFunctions.acceptsNull(KotlinVersion.class.getMethod("equals", Object.class), 0))
+                .isTrue();
+        assertThat(KotlinFunctions.acceptsNull(KotlinVersion.class.getMethod("compareTo", KotlinVersion.class), 0))
+                .isFalse();
     }
 
     @Test
