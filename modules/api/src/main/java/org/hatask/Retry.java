@@ -18,6 +18,9 @@ import java.lang.annotation.Target;
  * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent.
  * {@link TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
  *
+ * <p>A durable task or a scheduled run gets eight attempts after a lost database connection, if it declares no retry for that exception.
+ * {@link #noRetryFor()} and {@link NodeLoss#FAIL} turn this default off.
+ *
  * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
  * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
  *
@@ -39,8 +42,11 @@ public @interface Retry {
      */
     int maxAttempts() default 1;
 
-    /** Sets the pause before the second attempt, for example {@code delay = "2s"}. May contain <code>${...}</code> placeholders. */
-    String delay() default "100ms";
+    /**
+     * Sets the pause before the second attempt, for example {@code delay = "2s"}. May contain <code>${...}</code> placeholders.
+     * The default is 100ms for a direct call, and 1s for a durable task or a scheduled run.
+     */
+    String delay() default "";
 
     /**
      * Sets the factor by which the pause grows after each attempt. Must be at least 1. For example, {@code multiplier = 1} keeps the
@@ -48,8 +54,11 @@ public @interface Retry {
      */
     double multiplier() default 2;
 
-    /** Limits the pause between two attempts, for example {@code maxDelay = "1m"}. May contain <code>${...}</code> placeholders. */
-    String maxDelay() default "5s";
+    /**
+     * Limits the pause between two attempts, for example {@code maxDelay = "1m"}. May contain <code>${...}</code> placeholders.
+     * The default is 5s for a direct call, and 10m for a durable task or a scheduled run.
+     */
+    String maxDelay() default "";
 
     /**
      * Sets the fraction by which each pause varies at random, so that callers do not retry at the same moment. Must be at least 0 and

@@ -67,7 +67,7 @@ class CommitApplication {
             BODIES.get(id).call();
         }
 
-        @HaTask(name = "none", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        @HaTask(name = "none", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         public void none(String id) throws Exception {
             BODIES.get(id).call();
         }
@@ -77,7 +77,7 @@ class CommitApplication {
             BODIES.get(id).call();
         }
 
-        @HaTask(name = "twice", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        @HaTask(name = "twice", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         @Transactional
         public void twice(String id) throws Exception {
             BODIES.get(id).call();

@@ -179,6 +179,14 @@ abstract class CommitBoundaryTest {
                         commit.run();
                     });
                 }),
+                new Case("a lost session", "plain", SUCCEEDED, "a", this::writeAfterLostSession),
+                new Case("a lost session with JPA", "jpa", SUCCEEDED, "a", this::writeAfterLostSession),
+                new Case("a lost session without a transaction", "supports", SUCCEEDED, "a", this::writeAfterLostSession),
+                new Case("a lost session before the flush", "jpa", SUCCEEDED, "a", () -> {
+                    persist("a");
+                    loseSessionOnce();
+                }),
+                new Case("a lost session with onNodeLoss = FAIL", "atMostOnce", FAILED, "", () -> inNewTransaction(this::writeAfterLostSession)),
                 new Case("a confirmed cancellation", "plain", CANCELLED, "", () -> {
                     write("a");
                     cancel();
@@ -402,29 +410,22 @@ abstract class CommitBoundaryTest {
     }
 
     @Test
-    void aRepeatedAttemptWaitsForALockedKeyBeyondTheStatementTimeout() {
-        assumeTrue(url.contains("postgresql"), "Reads the lock waits of PostgreSQL");
-        String longWaits =
-                "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query_start < now() - INTERVAL '11 seconds'";
+    void aTaskOutlastsAKeyThatIsLockedBeyondTheStatementTimeout() {
+        assumeTrue(url.contains("postgresql"), "One database is enough for this long wait");
         register(run, () -> write("next"));
-        Runnable followUp =
-                () -> tasks.prepare("plain", run).idempotencyKey(run).submit();
+        Runnable followUp = () -> tasks.prepare("plain", run).idempotencyKey(run).submit();
         CountDownLatch locked = new CountDownLatch(1);
+        CountDownLatch attempts = new CountDownLatch(2);
         String id = submit("plain", () -> {
             locked.await();
-            if (!first.get()) {
-                followUp.run();
-            }
-            onFirstCommit(commit -> {
-                breakConnection();
-                commit.run();
-            });
+            attempts.countDown();
+            followUp.run();
         });
 
         inNewTransaction(() -> {
             followUp.run();
             locked.countDown();
-            await().atMost(LONG).until(() -> !outside.queryForList(longWaits).isEmpty());
+            await().atMost(LONG).until(() -> attempts.getCount() == 0);
         });
 
         assertEnds(id, SUCCEEDED, "next");
@@ -596,6 +597,24 @@ abstract class CommitBoundaryTest {
             commit.run();
             throw new TransactionSystemException("No response to COMMIT");
         });
+    }
+
+    private void writeAfterLostSession() {
+        loseSessionOnce();
+        write("a");
+    }
+
+    private void loseSessionOnce() {
+        if (!isFirst()) {
+            return;
+        }
+        if (url.contains("postgresql")) {
+            outside.execute("SELECT pg_terminate_backend(%s, 30000)".formatted(jdbc.queryForObject("SELECT pg_backend_pid()", Long.class)));
+        } else if (url.contains(":h2:")) {
+            breakConnection();
+        } else {
+            outside.execute("KILL " + jdbc.queryForObject("SELECT CONNECTION_ID()", Long.class));
+        }
     }
 
     private void breakConnection() {

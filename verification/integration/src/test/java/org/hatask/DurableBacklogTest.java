@@ -41,7 +41,7 @@ class DurableBacklogTest {
     @Component("desk")
     static class Desk {
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         public void quick() {
             RUNS.incrementAndGet();
         }

@@ -79,7 +79,7 @@ class InterruptedTasksTest {
         @HaTask(
                 delivery = Delivery.DURABLE,
                 role = Role.MASTER,
-                retry = @Retry(maxAttempts = 2, retryFor = UncheckedIOException.class))
+                retry = @Retry(maxAttempts = 2, delay = "100ms", retryFor = UncheckedIOException.class))
         public void master(String job) {
             work(job);
             if (Thread.interrupted()) {
@@ -87,7 +87,7 @@ class InterruptedTasksTest {
             }
         }
 
-        @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL, retry = @Retry(maxAttempts = 5))
+        @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL, retry = @Retry(maxAttempts = 5, delay = "100ms"))
         public void once(String job) {
             work(job);
         }

@@ -41,7 +41,7 @@ class SchedulesTest {
     static class Jobs {
 
         @Scheduled(cron = "* * * * * *", zone = "UTC")
-        @HaTask(name = "count-stock", retry = @Retry(maxAttempts = 5))
+        @HaTask(name = "count-stock", retry = @Retry(maxAttempts = 5, delay = "100ms"))
         public void countStock() throws InterruptedException {
             Instant began = Instant.now();
             MOST_AT_ONCE.accumulateAndGet(AT_ONCE.incrementAndGet(), Math::max);

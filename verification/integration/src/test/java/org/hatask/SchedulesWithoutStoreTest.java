@@ -275,7 +275,7 @@ class SchedulesWithoutStoreTest {
     @Test
     void aFailedRunIsRetriedAndThenReportedUntilADismissalOrASuccess() {
         broken = true;
-        startTwoNodes("ha.tasks.job.retry.max-attempts=2");
+        startTwoNodes("ha.tasks.job.retry.max-attempts=2", "ha.tasks.job.retry.delay=100ms");
 
         cluster.moveClock(Duration.ofDays(1));
         awaitConcern("do not balance", true);

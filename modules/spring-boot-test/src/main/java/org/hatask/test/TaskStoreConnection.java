@@ -32,8 +32,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             "joinsTransactionsOf",
             "identity",
             "beforeCommit",
-            "onCompletion",
-            "hasLostConnection");
+            "onCompletion");
 
     /** The parts of the store, which have the same faults. */
     private static final Set<Class<?>> PARTS =

@@ -42,7 +42,7 @@ public class Confirmations {
             name = "confirm",
             delivery = Delivery.DURABLE,
             timeout = "15s",
-            retry = @Retry(maxAttempts = 10, delay = "200ms"))
+            retry = @Retry(maxAttempts = 10, delay = "200ms", maxDelay = "5s"))
     @Transactional
     public void confirm(String account, long number, String reference) {
         jdbc.sql("""

@@ -188,13 +188,13 @@ class UserInTasksTest {
             return CompletableFuture.completedFuture(names.toString());
         }
 
-        @HaTask(name = "afterwards", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
+        @HaTask(name = "afterwards", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3, delay = "100ms"))
         @PostAuthorize("hasRole('ADMIN')")
         public CompletableFuture<String> afterwards() {
             return CompletableFuture.completedFuture("done");
         }
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3), onFailure = "giveUp")
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3, delay = "100ms"), onFailure = "giveUp")
         public CompletableFuture<String> retried() {
             return CompletableFuture.completedFuture(
                     user() + " " + TaskContext.current().attempt());

@@ -75,7 +75,7 @@ class HostileRowsTest {
             throw new Declined(gateway);
         }
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         public void resume() {
             TaskContext.current().checkpoint(Object.class);
         }

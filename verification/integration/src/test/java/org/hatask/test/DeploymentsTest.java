@@ -66,7 +66,7 @@ class DeploymentsTest {
                 name = "export",
                 role = Role.MASTER,
                 delivery = Delivery.DURABLE,
-                retry = @Retry(maxAttempts = 2, retryFor = UncheckedIOException.class))
+                retry = @Retry(maxAttempts = 2, delay = "100ms", retryFor = UncheckedIOException.class))
         public void export(int lastStart) {
             TaskContext context = TaskContext.current();
             int starts = context.checkpoint(Integer.class).orElse(0) + 1;

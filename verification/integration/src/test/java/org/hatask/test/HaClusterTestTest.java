@@ -70,7 +70,7 @@ class HaClusterTestTest {
             return cluster.self().id();
         }
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3, delay = "100ms"))
         public CompletableFuture<String> send(String report) {
             return CompletableFuture.completedFuture(
                     report + " sent by " + cluster.self().id());

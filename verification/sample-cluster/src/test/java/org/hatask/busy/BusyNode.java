@@ -46,7 +46,7 @@ public class BusyNode {
             this.jdbc = jdbc;
         }
 
-        @HaTask(name = "export", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 5))
+        @HaTask(name = "export", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 5, delay = "100ms"))
         @Transactional
         public void export(int seconds) {
             work("export", seconds);

@@ -562,7 +562,7 @@ public final class Dispatcher implements AutoCloseable {
     private TaskCallState stateOf(TaskDefinition task) {
         return statesByTask.computeIfAbsent(
                 task.name(),
-                name -> new TaskCallState(new RetryPolicy(task.retry()), new TaskStatistics(), new DecisionLog()));
+                name -> new TaskCallState(RetryPolicy.forCalls(task.retry()), new TaskStatistics(), new DecisionLog()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.hatask.internal.dispatch;
 
+import java.util.Objects;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
@@ -19,18 +20,33 @@ public final class RetryPolicy {
             "org.springframework.security.authentication.AuthenticationCredentialsNotFoundException",
             "org.springframework.validation.method.MethodValidationException");
 
+    /** With the default pauses, these attempts span two minutes, which is longer than a usual failover. */
+    private static final int ATTEMPTS_IN_DATABASE_OUTAGE = 8;
+
     private final RetrySettings settings;
     private final IntervalFunction pauses;
 
-    public RetryPolicy(RetrySettings settings) {
+    private RetryPolicy(RetrySettings settings, Duration defaultDelay, Duration defaultMaxDelay) {
         this.settings = settings;
-        this.pauses = pauses(settings);
+        Duration longest = Objects.requireNonNullElse(settings.maxDelay(), defaultMaxDelay);
+        Duration first = Objects.requireNonNullElse(settings.delay(), Durations.min(defaultDelay, longest));
+        this.pauses = first.isZero() ? attempts -> 0L : pauses(settings, first, longest);
     }
 
-    private static IntervalFunction pauses(RetrySettings settings) {
+    /** Returns the policy for direct calls, whose default pauses are short because a caller waits. */
+    static RetryPolicy forCalls(RetrySettings settings) {
+        return new RetryPolicy(settings, Duration.ofMillis(100), Duration.ofSeconds(5));
+    }
+
+    /** Returns the policy for durable tasks and scheduled runs. */
+    public static RetryPolicy forRuns(RetrySettings settings) {
+        return new RetryPolicy(settings, Duration.ofSeconds(1), Duration.ofMinutes(10));
+    }
+
+    private static IntervalFunction pauses(RetrySettings settings, Duration first, Duration longest) {
         // Resilience4j's interval functions require at least one millisecond.
-        Duration delay = Durations.max(settings.delay(), Duration.ofMillis(1));
-        Duration maxDelay = Durations.max(settings.maxDelay(), delay);
+        Duration delay = Durations.max(first, Duration.ofMillis(1));
+        Duration maxDelay = Durations.max(longest, delay);
         return settings.jitter() == 0
                 ? IntervalFunction.ofExponentialBackoff(delay, settings.multiplier(), maxDelay)
                 : IntervalFunction.ofExponentialRandomBackoff(
@@ -40,6 +56,20 @@ public final class RetryPolicy {
     /** Returns whether another attempt is allowed after this number of attempts. */
     boolean allowsAnother(int attempts) {
         return attempts < settings.maxAttempts();
+    }
+
+    /**
+     * Returns how many attempts of a durable task or a scheduled run may fail, if this is the latest failure.
+     *
+     * @param declared the {@code maxAttempts} of the task
+     */
+    public int allowedFailures(Outcome.Failed failed, int declared, boolean rerunsOnNodeLoss) {
+        if (declared > 1 && covers(failed)) {
+            return declared;
+        }
+        return rerunsOnNodeLoss && !matches(settings.noRetryFor(), failed) && DatabaseOutages.caused(failed)
+                ? ATTEMPTS_IN_DATABASE_OUTAGE
+                : 1;
     }
 
     /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */
@@ -71,7 +101,7 @@ public final class RetryPolicy {
 
     /** Returns the pause after this number of failed attempts. */
     public Duration pauseAfter(int attempts) {
-        return settings.delay().isZero() ? Duration.ZERO : Duration.ofMillis(pauses.apply(attempts));
+        return Duration.ofMillis(pauses.apply(attempts));
     }
 
     private static boolean matches(List<Class<? extends Throwable>> types, Outcome.Failed failed) {

@@ -608,20 +608,16 @@ public final class TaskDefinitionFactory {
 
         private RetrySettings retry() {
             Retry declared = annotation.retry();
-            Duration delay = parseDuration("retry.delay", placeholders.apply(declared.delay()));
-            Duration maxDelay = parseDuration("retry.max-delay", placeholders.apply(declared.maxDelay()));
             TaskOverride.RetryOverride configured = or(override.retry(), TaskOverride.RetryOverride.NONE);
             RetrySettings retry = new RetrySettings(
                     or(configured.maxAttempts(), declared.maxAttempts()),
-                    or(configured.delay(), delay),
+                    pause("retry.delay", configured.delay(), declared.delay()),
                     or(configured.multiplier(), declared.multiplier()),
-                    or(configured.maxDelay(), maxDelay),
+                    pause("retry.max-delay", configured.maxDelay(), declared.maxDelay()),
                     or(configured.jitter(), declared.jitter()),
                     or(configured.retryFor(), List.of(declared.retryFor())),
                     or(configured.noRetryFor(), List.of(declared.noRetryFor())));
             check("retry.max-attempts", retry.maxAttempts(), retry.maxAttempts() >= 1, "at least 1");
-            check("retry.delay", retry.delay(), !retry.delay().isNegative(), "zero or more");
-            check("retry.max-delay", retry.maxDelay(), !retry.maxDelay().isNegative(), "zero or more");
             check("retry.multiplier", retry.multiplier(), retry.multiplier() >= 1, "at least 1");
             check(
                     "retry.jitter",
@@ -629,6 +625,15 @@ public final class TaskDefinitionFactory {
                     retry.jitter() >= 0 && retry.jitter() < 1,
                     "at least 0 and less than 1");
             return retry;
+        }
+
+        private @Nullable Duration pause(String attribute, @Nullable Duration configured, String declared) {
+            String text = placeholders.apply(declared);
+            Duration pause = configured != null || text.isEmpty() ? configured : parseDuration(attribute, text);
+            if (pause != null) {
+                check(attribute, pause, !pause.isNegative(), "zero or more");
+            }
+            return pause;
         }
 
         private static <T> T or(@Nullable T override, T fallback) {

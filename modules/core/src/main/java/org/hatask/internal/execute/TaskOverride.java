@@ -79,9 +79,9 @@ public record TaskOverride(
      * The configured attributes of {@link org.hatask.Retry}. A null component is not configured.
      *
      * @param maxAttempts maximum number of attempts, including the first one. The annotation's default is 1
-     * @param delay pause before the second attempt. The annotation's default is 100ms
+     * @param delay pause before the second attempt. The default is 100ms for direct calls, otherwise 1s
      * @param multiplier factor by which the pause grows after each attempt. The annotation's default is 2
-     * @param maxDelay longest pause between two attempts. The annotation's default is 5s
+     * @param maxDelay longest pause between two attempts. The default is 5s for direct calls, otherwise 10m
      * @param jitter fraction by which each pause varies at random. The annotation's default is 0.2
      * @param retryFor exceptions that cause a retry. By default, all exceptions do
      * @param noRetryFor exceptions that never cause a retry. By default, there are none

@@ -131,7 +131,7 @@ class ExecutionTest {
         return new Execution(
                 task,
                 "t1",
-                new RetryPolicy(task.retry()),
+                RetryPolicy.forCalls(task.retry()),
                 "",
                 onlyHere,
                 null,

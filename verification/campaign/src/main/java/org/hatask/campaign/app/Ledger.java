@@ -62,7 +62,7 @@ class Ledger {
         }
     }
 
-    @HaTask(name = "ledger.add", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS))
+    @HaTask(name = "ledger.add", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void add(String account, int amount) {
         post(account, 1, amount);
@@ -72,13 +72,13 @@ class Ledger {
             name = "ledger.append",
             delivery = Delivery.DURABLE,
             limit = @Limit(ordered = true),
-            retry = @Retry(maxAttempts = ATTEMPTS))
+            retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void append(@TaskKey String account, int digit) {
         post(account, 10, digit);
     }
 
-    @HaTask(name = "ledger.pages", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS))
+    @HaTask(name = "ledger.pages", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     public void pages(String account) {
         TaskContext task = TaskContext.current();
         for (int next = task.checkpoint(Integer.class).orElse(1); next <= 10_000; next *= 10) {
@@ -95,14 +95,14 @@ class Ledger {
             name = "ledger.parent",
             delivery = Delivery.DURABLE,
             then = "ledger.close",
-            retry = @Retry(maxAttempts = ATTEMPTS))
+            retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void parent(String account) {
         submitAdditions(account);
         post(account, 1, 1000);
     }
 
-    @HaTask(name = "ledger.close", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS))
+    @HaTask(name = "ledger.close", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void close(BatchResult batch) {
         String account =

@@ -83,7 +83,7 @@ class FailedWorkTest {
             new CountDownLatch(1).await();
         }
 
-        @HaTask(name = "again", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2))
+        @HaTask(name = "again", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         public void again() throws InterruptedException {
             if (TaskContext.current().attempt() == 1) {
                 new CountDownLatch(1).await();

@@ -74,8 +74,5 @@ public interface JournalStore {
         boolean keepClaim(TaskRecord task, @Nullable Entry checkpoint);
 
         boolean storeSuccess(TaskRecord succeeded);
-
-        /** Returns whether the connection broke during or after a write. */
-        boolean hasLostConnection();
     }
 }

@@ -57,6 +57,12 @@ public final class Transitions {
      */
     public static TaskRecord markFailed(
             TaskRecord task, Instant now, TaskFailure failure, @Nullable Duration retryDelay) {
+        return markFailed(task, now, failure, retryDelay, task.maxAttempts());
+    }
+
+    /** Records a failed attempt, with another limit than the task's {@code maxAttempts}. */
+    public static TaskRecord markFailed(
+            TaskRecord task, Instant now, TaskFailure failure, @Nullable Duration retryDelay, int allowedFailures) {
         requireState(task, TaskState.RUNNING);
         TaskAttempt.End attemptEnd =
                 failure.kind() == TaskFailure.Kind.TIMED_OUT ? TaskAttempt.End.TIMED_OUT : TaskAttempt.End.FAILED;
@@ -66,7 +72,7 @@ public final class Transitions {
             draft.failures = task.failures() + 1;
             if (task.cancelRequested()) {
                 draft.endClaim(TaskState.CANCELLED, now);
-            } else if (retryDelay != null && draft.failures < task.maxAttempts()) {
+            } else if (retryDelay != null && draft.failures < allowedFailures) {
                 draft.endClaim(TaskState.RETRY_WAIT, now.plus(retryDelay));
             } else {
                 draft.endClaim(TaskState.FAILED, now);

@@ -138,7 +138,8 @@ record CoordinatedSchedule(
     /** Applies the outcome of the owner's attempt, with the rules of durable tasks. */
     CoordinatedSchedule afterAttempt(TaskDefinition definition, Outcome outcome, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
-        RetryPolicy policy = new RetryPolicy(definition.retry());
+        RetryPolicy policy = RetryPolicy.forRuns(definition.retry());
+        int declared = definition.retry().maxAttempts();
         if (outcome instanceof Outcome.Succeeded) {
             return finish(definition, null, now);
         } else if (outcome instanceof Outcome.Refused) {
@@ -152,12 +153,12 @@ record CoordinatedSchedule(
         } else if (outcome instanceof Outcome.Failed failed && failed.isLostCall()) {
             return afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
         } else if (outcome instanceof Outcome.Failed failed && !failed.isInterruptedCall()) {
-            return afterFailure(
-                    definition, policy.covers(failed), failed.error().toString(), now);
+            int allowed = policy.allowedFailures(failed, declared, definition.onNodeLoss() == NodeLoss.RERUN);
+            return afterFailure(definition, allowed, failed.error().toString(), now);
         } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() != Outcome.Unknown.Cause.INTERRUPTED) {
             boolean retryable =
                     unknown.timedOut() && policy.covers(new TaskTimeoutException(unknown.reason(), task, "", "", null));
-            return afterFailure(definition, retryable, unknown.reason(), now);
+            return afterFailure(definition, retryable ? declared : 1, unknown.reason(), now);
         }
         return afterInterruption(
                 definition,
@@ -166,11 +167,11 @@ record CoordinatedSchedule(
                 now);
     }
 
-    private CoordinatedSchedule afterFailure(TaskDefinition definition, boolean retryable, String error, Instant now) {
+    private CoordinatedSchedule afterFailure(TaskDefinition definition, int allowedFailures, String error, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
         int failures = open.failures() + 1;
-        Instant retryAt = now.plus(new RetryPolicy(definition.retry()).pauseAfter(Math.max(1, failures)));
-        return retryable && failures < definition.retry().maxAttempts()
+        Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures)));
+        return failures < allowedFailures
                 ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), failures, open.nodeDeaths(), retryAt))
                 : finish(definition, error, now);
     }

@@ -44,9 +44,6 @@ public final class AttemptJournal implements Journal {
     /** How long the last checkpoint of an interrupted attempt waits for the store. */
     private static final Duration LAST_CHECKPOINT_WAIT = Duration.ofSeconds(2);
 
-    /** A task with this many interruptions fails after a lost commit, because the commit itself may break the connection each time. */
-    private static final int MAX_INTERRUPTIONS = 3;
-
     private final ClaimedTask claimed;
     private final ChangeWriter writer;
     private final JournalStore store;
@@ -66,7 +63,6 @@ public final class AttemptJournal implements Journal {
     private volatile Supplier<Optional<Entry>> stored;
 
     private volatile AttemptCommit.@Nullable Success success;
-    private volatile boolean lostLastCommit;
     private volatile @Nullable RuntimeException writeFailure;
 
     AttemptJournal(
@@ -132,7 +128,6 @@ public final class AttemptJournal implements Journal {
             transaction.beforeCommit(() -> write(commit));
             transaction.onCompletion(committed -> {
                 commits.remove(identity);
-                lostLastCommit = !committed && transaction.hasLostConnection();
                 onCompletion(commit, committed);
             });
             return commit;
@@ -199,20 +194,6 @@ public final class AttemptJournal implements Journal {
     @Nullable
     TaskRecord committedRecord() {
         return success == null ? null : success.record();
-    }
-
-    /** Turns the failure after a broken commit into an interruption. If the success was committed, the store rejects either outcome. */
-    @Nullable
-    Outcome excuseLostCommit(@Nullable Outcome outcome) {
-        TaskRecord task = claimed.record();
-        boolean runsAgain = lostLastCommit
-                && outcome instanceof Outcome.Failed
-                && task.rerunsOnNodeLoss()
-                && task.attempts().stream()
-                                .filter(TaskAttempt::wasInterruptedOrLost)
-                                .count()
-                        < MAX_INTERRUPTIONS;
-        return runsAgain ? Outcome.Unknown.interrupted("the database connection broke during the commit") : outcome;
     }
 
     /** Returns the checkpoint of the calling thread's transaction, or else the committed one. */
@@ -335,12 +316,6 @@ public final class AttemptJournal implements Journal {
                 Thread.currentThread().interrupt();
             }
         }
-    }
-
-    /** Returns whether the current thread executes a task of which an earlier attempt may still have an open transaction. */
-    public static boolean currentTaskWasTakenOver() {
-        return Journal.current() instanceof AttemptJournal journal
-                && journal.record().attempts().stream().anyMatch(TaskAttempt::wasInterruptedOrLost);
     }
 
     /** Returns {@link OnFailure#skipsDefault()} of the durable task that the current thread executes. The tasks that it submits inherit the value. */

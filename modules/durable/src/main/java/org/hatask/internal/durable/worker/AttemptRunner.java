@@ -249,7 +249,7 @@ public final class AttemptRunner {
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
             UnaryOperator<TaskRecord> step =
-                    finalStep(claimed, journal.excuseLostCommit(journal.unwrapWriteFailure(result)), error);
+                    finalStep(claimed, journal.unwrapWriteFailure(result), error);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,

@@ -176,10 +176,9 @@ final class OutcomeRules {
         TaskFailure failure =
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
-        boolean retryable = policy.covers(failed);
         return record -> {
-            Duration delay = retryable ? retryDelay(policy, record) : null;
-            return Transitions.markFailed(record, store.now(), failure, delay);
+            int allowed = policy.allowedFailures(failed, record.maxAttempts(), record.rerunsOnNodeLoss());
+            return Transitions.markFailed(record, store.now(), failure, retryDelay(policy, record), allowed);
         };
     }
 
@@ -198,7 +197,7 @@ final class OutcomeRules {
     }
 
     private RetryPolicy policy(TaskDefinition task) {
-        return retryPolicies.computeIfAbsent(task.name(), name -> new RetryPolicy(task.retry()));
+        return retryPolicies.computeIfAbsent(task.name(), name -> RetryPolicy.forRuns(task.retry()));
     }
 
     private static String toSentence(String reason) {

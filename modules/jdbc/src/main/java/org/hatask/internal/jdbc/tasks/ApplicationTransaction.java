@@ -188,10 +188,6 @@ final class ApplicationTransaction {
             holder.requested();
             try {
                 SqlSession session = connections.session(holder.getConnection());
-                if (AttemptJournal.currentTaskWasTakenOver()) {
-                    // A frozen attempt may have locked the same keys. A timeout would fail the task.
-                    session = new SqlSession(session.connection(), session.dialect(), /* timeoutSeconds= */ 0, false);
-                }
                 if (isRouted()) {
                     requirePolledTable(task, session);
                 }

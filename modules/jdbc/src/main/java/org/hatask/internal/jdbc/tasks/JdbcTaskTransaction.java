@@ -30,7 +30,6 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskTransaction.class);
 
     private static final int IDLE_SECONDS = 10;
-    private static final int VALIDATION_SECONDS = 2;
 
     /**
      * PostgreSQL would scan a small table. It would then reject one of any two SERIALIZABLE tasks that overlap, and keep that plan when
@@ -63,8 +62,6 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     private final ApplicationTransaction.Joinable transaction;
     private final JournalTables journal;
 
-    /** The connection of the driver, because Hibernate may release the pooled one with the commit. Null before the write. */
-    private @Nullable Connection written;
 
     JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) {
         this.transaction = transaction;
@@ -139,10 +136,10 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
 
     private boolean write(SqlCallback<SqlSession, Boolean> work) {
         return run(session -> {
+            if (session.database() == Database.MYSQL) {
+                // Hibernate may release the pooled connection with the commit.
             Connection connection =
                     DataSourceUtils.getTargetConnection(session.connection()).unwrap(Connection.class);
-            written = connection;
-            if (session.database() == Database.MYSQL) {
                 execute(session.connection(), LIMIT_IN_MYSQL);
                 onCompletion(committed -> restoreTimeout(connection));
             }
@@ -173,15 +170,6 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
             throw SqlStates.isRolledBack(e)
                     ? new CannotAcquireLockException(String.valueOf(e.getMessage()), e)
                     : journal.connections().translate(e);
-        }
-    }
-
-    @Override
-    public boolean hasLostConnection() {
-        try {
-            return written != null && !written.isValid(VALIDATION_SECONDS);
-        } catch (SQLException e) {
-            return true;
         }
     }
 }

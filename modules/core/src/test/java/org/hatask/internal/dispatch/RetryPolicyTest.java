@@ -1,0 +1,50 @@
+package org.hatask.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.util.List;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RetrySettings;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class RetryPolicyTest {
+
+    private static final RetrySettings DEFAULTS = settings(List.of(), List.of());
+
+    @Test
+    void storedTasksPauseLongerThanCalls() {
+        assertThat(RetryPolicy.forCalls(DEFAULTS).pauseAfter(1)).hasMillis(100);
+        assertThat(RetryPolicy.forCalls(DEFAULTS).pauseAfter(20)).hasSeconds(5);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).pauseAfter(1)).hasSeconds(1);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).pauseAfter(20)).hasMinutes(10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"08006, 0, 8", "57P01, 0, 8", "25006, 0, 8", "HY000, 1290, 8", "HY000, 1205, 1", "57014, 0, 1", "23505, 0, 1", ", 0, 1"})
+    void onlyAnOutageIsRepeatedByDefault(String state, int code, int attempts) {
+        Outcome.Failed failed = Outcome.Failed.of(new IllegalStateException(new SQLException("", state, code)));
+
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 1, true)).isEqualTo(attempts);
+    }
+
+    @Test
+    void onlyADeclarationThatConcernsTheOutageReplacesTheDefault() {
+        Outcome.Failed failed = Outcome.Failed.of(new SQLTransientConnectionException());
+        RetryPolicy excluding = RetryPolicy.forRuns(settings(List.of(), List.of(SQLException.class)));
+        RetryPolicy unrelated = RetryPolicy.forRuns(settings(List.of(IOException.class), List.of()));
+
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 3, true)).isEqualTo(3);
+        assertThat(excluding.allowedFailures(failed, 3, true)).isOne();
+        assertThat(unrelated.allowedFailures(failed, 3, true)).isEqualTo(8);
+    }
+
+    private static RetrySettings settings(
+            List<Class<? extends Throwable>> retryFor, List<Class<? extends Throwable>> noRetryFor) {
+        return new RetrySettings(1, null, 2, null, 0, retryFor, noRetryFor);
+    }
+}
