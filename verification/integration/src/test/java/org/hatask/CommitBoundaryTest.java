@@ -181,12 +181,22 @@ abstract class CommitBoundaryTest {
                 }),
                 new Case("a lost session", "plain", SUCCEEDED, "a", this::writeAfterLostSession),
                 new Case("a lost session with JPA", "jpa", SUCCEEDED, "a", this::writeAfterLostSession),
-                new Case("a lost session without a transaction", "supports", SUCCEEDED, "a", this::writeAfterLostSession),
+                new Case(
+                        "a lost session without a transaction",
+                        "supports",
+                        SUCCEEDED,
+                        "a",
+                        this::writeAfterLostSession),
                 new Case("a lost session before the flush", "jpa", SUCCEEDED, "a", () -> {
                     persist("a");
                     loseSessionOnce();
                 }),
-                new Case("a lost session with onNodeLoss = FAIL", "atMostOnce", FAILED, "", () -> inNewTransaction(this::writeAfterLostSession)),
+                new Case(
+                        "a lost session with onNodeLoss = FAIL",
+                        "atMostOnce",
+                        FAILED,
+                        "",
+                        () -> inNewTransaction(this::writeAfterLostSession)),
                 new Case("a confirmed cancellation", "plain", CANCELLED, "", () -> {
                     write("a");
                     cancel();
@@ -275,6 +285,29 @@ abstract class CommitBoundaryTest {
     @MethodSource("cases")
     void theBoundary(Case given) {
         assertEnds(submit(given.task(), given.body()), given.state(), given.effects());
+    }
+
+    @Test
+    void anOutcomeThatTheDatabaseRejectsKeepsItsStateAndItsCause() {
+        assumeTrue(url.contains("postgresql"), "Uses the constraints of PostgreSQL");
+        jdbc.execute("ALTER TABLE ha_task_history ADD CONSTRAINT small CHECK (LENGTH(result) < 2000) NOT VALID");
+        jdbc.execute("ALTER TABLE ha_task ADD CONSTRAINT small CHECK (LENGTH(failure) < 2000) NOT VALID");
+        try {
+            returned = new CompletableFuture<>();
+            String succeeded = submit("future", () -> afterCommit(() -> returned.complete("x".repeat(2000))));
+            String failed = submit("plain", () -> {
+                throw new IllegalStateException("No € \0" + "x".repeat(2000));
+            });
+
+            assertEnds(succeeded, SUCCEEDED, "");
+            assertEnds(failed, FAILED, "");
+            assertThat(catchThrowable(tasks.result(succeeded, String.class)::join))
+                    .hasMessageContaining("small");
+            assertThat(catchThrowable(tasks.result(failed, Void.class)::join)).hasMessageContaining("No €");
+        } finally {
+            jdbc.execute("ALTER TABLE ha_task_history DROP CONSTRAINT small");
+            jdbc.execute("ALTER TABLE ha_task DROP CONSTRAINT small");
+        }
     }
 
     @Test
@@ -413,7 +446,8 @@ abstract class CommitBoundaryTest {
     void aTaskOutlastsAKeyThatIsLockedBeyondTheStatementTimeout() {
         assumeTrue(url.contains("postgresql"), "One database is enough for this long wait");
         register(run, () -> write("next"));
-        Runnable followUp = () -> tasks.prepare("plain", run).idempotencyKey(run).submit();
+        Runnable followUp =
+                () -> tasks.prepare("plain", run).idempotencyKey(run).submit();
         CountDownLatch locked = new CountDownLatch(1);
         CountDownLatch attempts = new CountDownLatch(2);
         String id = submit("plain", () -> {
@@ -609,7 +643,8 @@ abstract class CommitBoundaryTest {
             return;
         }
         if (url.contains("postgresql")) {
-            outside.execute("SELECT pg_terminate_backend(%s, 30000)".formatted(jdbc.queryForObject("SELECT pg_backend_pid()", Long.class)));
+            outside.execute("SELECT pg_terminate_backend(%s, 30000)"
+                    .formatted(jdbc.queryForObject("SELECT pg_backend_pid()", Long.class)));
         } else if (url.contains(":h2:")) {
             breakConnection();
         } else {

@@ -87,7 +87,10 @@ class InterruptedTasksTest {
             }
         }
 
-        @HaTask(delivery = Delivery.DURABLE, onNodeLoss = NodeLoss.FAIL, retry = @Retry(maxAttempts = 5, delay = "100ms"))
+        @HaTask(
+                delivery = Delivery.DURABLE,
+                onNodeLoss = NodeLoss.FAIL,
+                retry = @Retry(maxAttempts = 5, delay = "100ms"))
         public void once(String job) {
             work(job);
         }

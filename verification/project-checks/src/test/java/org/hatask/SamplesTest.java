@@ -258,7 +258,7 @@ class SamplesTest {
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
-            case "kubectl", "docker", "systemctl" -> null;
+            case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore" -> null;
             case "mvn" -> checkMavenCommand(words);
             case "curl" -> checkCurlCommand(command);
             case "java" ->

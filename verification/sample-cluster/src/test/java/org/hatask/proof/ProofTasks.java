@@ -35,7 +35,10 @@ public class ProofTasks {
         return number % 10 == 0 ? 2 : 1;
     }
 
-    @HaTask(name = "repeatable", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 10, delay = "200ms", maxDelay = "5s"))
+    @HaTask(
+            name = "repeatable",
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = 10, delay = "200ms", maxDelay = "5s"))
     public void repeatable(int number, int millis) throws InterruptedException {
         note("begin", "repeatable", number);
         if (TaskContext.current().attempt() < attemptsOf(number)) {
@@ -53,7 +56,10 @@ public class ProofTasks {
     }
 
     /** Runs on a schedule, and records its start time instead of a number. */
-    @HaTask(name = SCHEDULED, delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 10, delay = "200ms", maxDelay = "5s"))
+    @HaTask(
+            name = SCHEDULED,
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = 10, delay = "200ms", maxDelay = "5s"))
     public void scheduled(int schedule, int everySeconds) throws InterruptedException {
         String name = SCHEDULED + "-" + everySeconds + "-" + schedule + "-"
                 + TaskContext.current().scheduledTime().orElseThrow().getEpochSecond();

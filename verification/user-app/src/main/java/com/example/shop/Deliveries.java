@@ -27,7 +27,10 @@ public class Deliveries {
         this.tasks = tasks;
     }
 
-    @HaTask(name = "deliver", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 10, delay = "100ms", maxDelay = "5s"))
+    @HaTask(
+            name = "deliver",
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = 10, delay = "100ms", maxDelay = "5s"))
     public CompletableFuture<String> deliver(Order order) {
         String node = cluster.self().id();
         return CompletableFuture.completedFuture(order.pieces() + " " + order.article() + " delivered by " + node);

@@ -43,8 +43,10 @@ final class DatabaseOutages {
                 .filter(SQLException.class::isInstance)
                 .map(SQLException.class::cast)
                 .toList();
-        List<String> states =
-                errors.stream().map(SQLException::getSQLState).filter(Objects::nonNull).toList();
+        List<String> states = errors.stream()
+                .map(SQLException::getSQLState)
+                .filter(Objects::nonNull)
+                .toList();
         if (failed.isCausedBy(StoreUnavailableException.class)) {
             // A transaction is aborted by an earlier error of the task itself.
             return !states.contains(TRANSACTION_ABORTED);

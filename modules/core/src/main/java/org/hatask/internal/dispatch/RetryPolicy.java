@@ -1,9 +1,9 @@
 package org.hatask.internal.dispatch;
 
-import java.util.Objects;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.hatask.RemoteTaskException;
 import org.hatask.internal.execute.Outcome;

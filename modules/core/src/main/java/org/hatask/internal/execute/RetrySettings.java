@@ -1,8 +1,8 @@
 package org.hatask.internal.execute;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The values of {@link org.hatask.Retry}, with placeholders resolved and configuration applied.

@@ -25,11 +25,21 @@ class RetryPolicyTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"08006, 0, 8", "57P01, 0, 8", "25006, 0, 8", "HY000, 1290, 8", "HY000, 1205, 1", "57014, 0, 1", "23505, 0, 1", ", 0, 1"})
+    @CsvSource({
+        "08006, 0, 8",
+        "57P01, 0, 8",
+        "25006, 0, 8",
+        "HY000, 1290, 8",
+        "HY000, 1205, 1",
+        "57014, 0, 1",
+        "23505, 0, 1",
+        ", 0, 1"
+    })
     void onlyAnOutageIsRepeatedByDefault(String state, int code, int attempts) {
         Outcome.Failed failed = Outcome.Failed.of(new IllegalStateException(new SQLException("", state, code)));
 
-        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 1, true)).isEqualTo(attempts);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 1, true))
+                .isEqualTo(attempts);
     }
 
     @Test
@@ -38,7 +48,8 @@ class RetryPolicyTest {
         RetryPolicy excluding = RetryPolicy.forRuns(settings(List.of(), List.of(SQLException.class)));
         RetryPolicy unrelated = RetryPolicy.forRuns(settings(List.of(IOException.class), List.of()));
 
-        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 3, true)).isEqualTo(3);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 3, true))
+                .isEqualTo(3);
         assertThat(excluding.allowedFailures(failed, 3, true)).isOne();
         assertThat(unrelated.allowedFailures(failed, 3, true)).isEqualTo(8);
     }

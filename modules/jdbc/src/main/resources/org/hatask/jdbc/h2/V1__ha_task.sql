@@ -64,6 +64,7 @@ CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, unresolved, task,
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, dismissed, batch_id, ended_at);
 CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, waiting, key_hash, task, priority, due_at, place);
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, dismissed, key_hash, task, place);
+CREATE INDEX IF NOT EXISTS ha_task_place ON ha_task (ordered, place);
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at DESC, id DESC);
 CREATE INDEX IF NOT EXISTS ha_task_unreadable ON ha_task (cluster, unreadable_group, due_at, submitted_at);
 CREATE INDEX IF NOT EXISTS ha_task_in_batch ON ha_task (batch_id, batch_index);

@@ -62,6 +62,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_ended (cluster, dismissed, batch_id, ended_at),
     INDEX ha_task_in_lane (cluster, waiting, key_hash, task, priority, due_at, place),
     INDEX ha_task_order (cluster, dismissed, key_hash, task, place),
+    INDEX ha_task_place (ordered, place),
     INDEX ha_task_by_key (cluster, key_hash, task, state, submitted_at, id),
     INDEX ha_task_unreadable (cluster, unreadable_group, due_at, submitted_at),
     INDEX ha_task_in_batch (batch_id, batch_index)

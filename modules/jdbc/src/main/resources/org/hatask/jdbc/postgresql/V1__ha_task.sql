@@ -68,6 +68,7 @@ CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, key_hash, task, 
     WHERE state IN ('PENDING', 'RETRY_WAIT') AND key_hash IS NOT NULL AND due_at <= 'infinity';
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, key_hash, task, place)
     WHERE place IS NOT NULL AND (state <> 'FAILED' OR failed_at IS NOT NULL);
+CREATE INDEX IF NOT EXISTS ha_task_place ON ha_task (place) WHERE ordered;
 CREATE INDEX IF NOT EXISTS ha_task_by_key ON ha_task (cluster, key_hash, task, state, submitted_at, id)
     WHERE key_hash IS NOT NULL AND submitted_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS ha_task_unreadable ON ha_task (cluster, unreadable_group, due_at, submitted_at)

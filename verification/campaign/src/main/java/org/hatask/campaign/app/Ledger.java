@@ -62,7 +62,10 @@ class Ledger {
         }
     }
 
-    @HaTask(name = "ledger.add", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
+    @HaTask(
+            name = "ledger.add",
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void add(String account, int amount) {
         post(account, 1, amount);
@@ -78,7 +81,10 @@ class Ledger {
         post(account, 10, digit);
     }
 
-    @HaTask(name = "ledger.pages", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
+    @HaTask(
+            name = "ledger.pages",
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     public void pages(String account) {
         TaskContext task = TaskContext.current();
         for (int next = task.checkpoint(Integer.class).orElse(1); next <= 10_000; next *= 10) {
@@ -102,7 +108,10 @@ class Ledger {
         post(account, 1, 1000);
     }
 
-    @HaTask(name = "ledger.close", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
+    @HaTask(
+            name = "ledger.close",
+            delivery = Delivery.DURABLE,
+            retry = @Retry(maxAttempts = ATTEMPTS, delay = "100ms", maxDelay = "5s"))
     @Transactional
     public void close(BatchResult batch) {
         String account =

@@ -167,7 +167,8 @@ record CoordinatedSchedule(
                 now);
     }
 
-    private CoordinatedSchedule afterFailure(TaskDefinition definition, int allowedFailures, String error, Instant now) {
+    private CoordinatedSchedule afterFailure(
+            TaskDefinition definition, int allowedFailures, String error, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
         int failures = open.failures() + 1;
         Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures)));

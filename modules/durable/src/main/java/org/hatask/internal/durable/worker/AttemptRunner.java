@@ -248,8 +248,7 @@ public final class AttemptRunner {
                 return;
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> step =
-                    finalStep(claimed, journal.unwrapWriteFailure(result), error);
+            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.unwrapWriteFailure(result), error);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,
@@ -340,10 +339,21 @@ public final class AttemptRunner {
         TaskRecord before = claimed.record();
         String progress = claimed.progress();
         UnaryOperator<TaskRecord> change = record -> step.apply(Transitions.withProgress(record, progress));
-        whenComplete(changeWriter.change(claimed, change), (result, error) -> {
+        CompletableFuture<WriteResult> written = changeWriter
+                .change(claimed, change)
+                .exceptionallyCompose(rejection -> {
+                    log.warn(
+                            "The task store rejected the outcome of task {}; storing it without its values",
+                            claimed,
+                            rejection);
+                    return changeWriter.change(claimed, record -> rules.withoutValues(step.apply(record), rejection));
+                });
+        whenComplete(written, (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {
                     FailureLog.logIfFailed(before, claimed.record(), thrown);
+                } else if (error != null && thrown != null) {
+                    FailureLog.logError("Task " + claimed + " failed, and its exception could not be stored", thrown);
                 }
                 remove(claimed, result, error);
             } finally {

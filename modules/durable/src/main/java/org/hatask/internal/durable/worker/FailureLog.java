@@ -34,13 +34,7 @@ final class FailureLog {
                             + before.schedule().scheduledFor() + ", failed and is not repeated: " + error
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
-            try {
-                log.error(line, thrown);
-            } catch (RuntimeException | LinkageError | StackOverflowError e) {
-                // Printing the stack trace runs application code and recurses over the causes. An error there must not
-                // stop the engine.
-                log.error(line);
-            }
+            logError(line, thrown);
         } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
             log.warn(
                     "Attempt {} of task {} {} failed and is retried at {}: {}",
@@ -49,6 +43,16 @@ final class FailureLog {
                     before.id(),
                     after.dueAt(),
                     error);
+        }
+    }
+
+    static void logError(String line, @Nullable Throwable thrown) {
+        try {
+            log.error(line, thrown);
+        } catch (RuntimeException | LinkageError | StackOverflowError e) {
+            // Printing the stack trace runs application code and recurses over the causes. An error there must not
+            // stop the engine.
+            log.error(line);
         }
     }
 }

@@ -19,6 +19,7 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -165,6 +166,20 @@ final class OutcomeRules {
                     + json.length() + " characters of JSON. Store the data elsewhere and return a reference.";
             return Transitions.markSucceeded(record, store.now(), text(codec.writeLostResult(problem)));
         };
+    }
+
+    /** Removes the result and the serialized exception from a record that the store has rejected. The state and the message stay. */
+    TaskRecord withoutValues(TaskRecord rejected, Throwable rejection) {
+        return rejected.edit(draft -> {
+            if (draft.result != null) {
+                draft.result = text(codec.writeLostResult("Task " + rejected
+                        + " succeeded and is not executed again, but its result could not be stored: "
+                        + OneLine.of(rejection.toString(), TaskFailure.MAX_MESSAGE)));
+            }
+            if (draft.failure != null) {
+                draft.failure = new TaskFailure(draft.failure.kind(), draft.failure.message(), null);
+            }
+        });
     }
 
     private static String text(byte[] json) {

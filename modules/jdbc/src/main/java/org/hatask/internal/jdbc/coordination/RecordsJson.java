@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.coordination;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -37,7 +38,8 @@ final class RecordsJson {
                         entry.changedAt().toEpochMilli()))
                 .toList();
         try {
-            return JSON.writeValueAsString(rows);
+            // ASCII can be stored in every encoding.
+            return JSON.writer().with(JsonWriteFeature.ESCAPE_NON_ASCII).writeValueAsString(rows);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("Serializing the coordination records as JSON failed", e);
         }

@@ -62,7 +62,6 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     private final ApplicationTransaction.Joinable transaction;
     private final JournalTables journal;
 
-
     JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) {
         this.transaction = transaction;
         this.journal = journal;
@@ -138,8 +137,8 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
         return run(session -> {
             if (session.database() == Database.MYSQL) {
                 // Hibernate may release the pooled connection with the commit.
-            Connection connection =
-                    DataSourceUtils.getTargetConnection(session.connection()).unwrap(Connection.class);
+                Connection connection = DataSourceUtils.getTargetConnection(session.connection())
+                        .unwrap(Connection.class);
                 execute(session.connection(), LIMIT_IN_MYSQL);
                 onCompletion(committed -> restoreTimeout(connection));
             }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 final class LaneSignals {
 
     /** How many positions one id provides. */
-    private static final int POSITIONS_PER_ID = 1 << 16;
+    static final int POSITIONS_PER_ID = 1 << 16;
 
     private static final int PAGE = 128;
     private static final int PAGES = 4;
@@ -140,7 +140,7 @@ final class LaneSignals {
         session.batch(INSERT, signals, LaneSignals::parameters);
     }
 
-    private static long insertWithId(SqlSession session, Signal signal) throws SQLException {
+    static long insertWithId(SqlSession session, Signal signal) throws SQLException {
         if (session.database() != Database.MYSQL) {
             return session.query(INSERT_WITH_ID, parameters(signal), row -> row.getLong(1))
                     .get(0);

@@ -191,8 +191,10 @@ final class TaskStoreConnections implements AutoCloseable {
             List<String> probes = new ArrayList<>(List.of(sqlDialect.sql("SELECT {columns} FROM {tasks}")));
             schema.tables(connection.database()).forEach(table -> probes.add("SELECT 1 FROM " + table));
             schema.ensure(connection, probes);
-            encryptedColumns.refreshHashSecret(
-                    new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), false));
+            SqlSession checks = new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), false);
+            DatabaseChecks.requireUnicode(checks, settings);
+            DatabaseChecks.requireCounterAhead(connection, checks);
+            encryptedColumns.refreshHashSecret(checks);
             tablesChecked.set(true);
         }
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.nio.charset.StandardCharsets;
@@ -155,6 +156,24 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     void closePool() {
         opened.forEach(JdbcTaskStore::close);
         pool.close();
+    }
+
+    @Test
+    void aCounterThatIsBehindTheTasksStopsTheStoreUntilTheAdvisedRepair() {
+        TaskFlow ordered = new TaskFlow("key", 0, true, null);
+        submit(task("mail").build(newest).withFlow(ordered));
+        TaskRecord next = task("mail").build(newest).withFlow(ordered);
+        JdbcTaskStore running = open(pool, settings());
+        jdbc.update("UPDATE ha_task SET place = place * 1000");
+
+        assertThatThrownBy(() -> transaction.execute(status -> running.submit(List.of(next))))
+                .isInstanceOf(SchemaException.class);
+        Throwable refusal = catchThrowable(open(pool, settings())::afterPropertiesSet);
+        jdbc.execute(refusal.getMessage().split("Run: ")[1]);
+        running.submit(List.of(next));
+
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task ORDER BY place", String.class))
+                .endsWith(next.id());
     }
 
     @Test

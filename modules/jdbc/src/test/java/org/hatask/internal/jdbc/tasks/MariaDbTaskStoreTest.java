@@ -2,6 +2,7 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -54,6 +55,23 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     /** Simulates a failover. Results of tasks that finish during the failover are written afterwards. */
+    @Test
+    void aConnectionOrColumnWithoutUnicodeIsRefusedAtStartup() {
+        try (HikariDataSource latin = newPool(dataSource())) {
+            latin.setConnectionInitSql("SET character_set_connection = latin1");
+            assertThatThrownBy(open(latin, settings())::afterPropertiesSet)
+                    .hasMessageContaining("the connection has latin1");
+        }
+        jdbc.execute("ALTER TABLE ha_task_history MODIFY result LONGTEXT CHARACTER SET latin1");
+        try {
+            assertThatThrownBy(open(pool, settings())::afterPropertiesSet)
+                    .hasMessageContaining("ha_task_history.result has latin1");
+        } finally {
+            jdbc.execute("DROP TABLE ha_task_history");
+            emptyTables(pool, database());
+        }
+    }
+
     @Test
     void aServerThatIsReadOnlyForNowDoesNotAnswer() {
         jdbc.execute("CREATE USER IF NOT EXISTS app");

@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -30,6 +31,7 @@ import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
@@ -58,6 +60,15 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     DataSource dataSource() {
         // Otherwise the driver tries for ten seconds to cancel a statement on an unresponsive server.
         return server.dataSource("options=-c%20TimeZone=Asia/Tokyo&cancelSignalTimeout=3");
+    }
+
+    @Test
+    void aDatabaseWithoutUnicodeIsRefusedAtStartup() {
+        jdbc.execute("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0");
+        DataSource latin = new DriverManagerDataSource(server.url().replaceFirst("\\w+$", "latin"), server.user(), "");
+        emptyTables(latin, database());
+
+        assertThatThrownBy(open(latin, settings())::afterPropertiesSet).hasMessageContainingAll("LATIN1", "UTF8");
     }
 
     @Test
