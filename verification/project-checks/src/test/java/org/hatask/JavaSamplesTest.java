@@ -39,6 +39,7 @@ class JavaSamplesTest {
     private static final List<String> IMPORTS = List.of(
             "io.micrometer.context.ContextRegistry",
             "java.io.IOException",
+            "java.math.*",
             "java.time.*",
             "java.util.*",
             "java.util.concurrent.*",
