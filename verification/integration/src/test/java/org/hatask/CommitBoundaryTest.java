@@ -357,6 +357,25 @@ abstract class CommitBoundaryTest {
         assertCannotCommitAfter("last_node_id = 'n2'", "plain");
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void aPageThatTheDatabaseHasLostIsRepeated(int lost) {
+        String id = submit("none", () -> {
+            for (int page = nextPage(); page < 3; page++) {
+                int current = page;
+                inNewTransaction(() -> page(current));
+                if (page == lost && isFirst()) {
+                    outside.update("DELETE FROM effect WHERE run = ?", run);
+                    outside.update(
+                            "DELETE FROM ha_task_checkpoint WHERE id = ?",
+                            TaskContext.current().taskId());
+                }
+            }
+        });
+
+        assertEnds(id, SUCCEEDED, "0 1 2");
+    }
+
     private void assertCannotCommitAfter(String change, String task) {
         CountDownLatch ended = new CountDownLatch(1);
         submit(

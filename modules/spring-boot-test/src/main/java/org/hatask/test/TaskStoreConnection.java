@@ -124,6 +124,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
         return switch (method.getName()) {
             case "now" -> Instant.now();
             case "renew" -> RenewalResult.RENEWED;
+            case "checkpointNo" -> 0L;
             case "succeed" -> Set.of();
             case "find", "summaries", "change", "claim", "write" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();

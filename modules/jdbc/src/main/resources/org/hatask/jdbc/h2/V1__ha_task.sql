@@ -123,6 +123,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     id               VARCHAR NOT NULL PRIMARY KEY,
     content          CLOB NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
     encryption_key   VARCHAR
 );
 

@@ -122,6 +122,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
     content          LONGTEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
     encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 

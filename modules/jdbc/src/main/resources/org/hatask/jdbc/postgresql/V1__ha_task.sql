@@ -132,6 +132,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
     content          TEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
+    checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
     encryption_key   TEXT
 );
 

@@ -40,6 +40,9 @@ public interface JournalStore {
      */
     Optional<Entry> checkpoint(TaskRecord task);
 
+    /** Returns the {@linkplain TaskTransaction#saveCheckpoint number} of the committed checkpoint, or 0 if the task has none. */
+    long checkpointNo(String taskId);
+
     boolean hasCheckpoint(String taskId);
 
     /** Deletes the checkpoint, provided that the task {@linkplain TaskRecord#allowsRetry allows a retry}. */
@@ -70,8 +73,10 @@ public interface JournalStore {
         /** Reports whether the transaction is known to have committed. A rollback to an earlier savepoint also reports false. */
         void onCompletion(Consumer<Boolean> action);
 
-        /** Checks the claim, and stores the checkpoint unless it is null. */
-        boolean keepClaim(TaskRecord task, @Nullable Entry checkpoint);
+        boolean keepClaim(TaskRecord task);
+
+        /** Stores a checkpoint after {@link #keepClaim}, and returns its number, which is higher than that of the replaced checkpoint. */
+        long saveCheckpoint(Entry checkpoint);
 
         boolean storeSuccess(TaskRecord succeeded);
     }

@@ -36,6 +36,7 @@ final class AttemptCommit {
     private final Deque<Saved> checkpoints = new ArrayDeque<>();
     private Supplier<@Nullable Success> successAtCommit = () -> null;
     private @Nullable Success success;
+    private long checkpointNo;
     private State state = State.OPEN;
 
     AttemptCommit(ClaimedTask claimed, JournalStore.TaskTransaction transaction) {
@@ -91,15 +92,29 @@ final class AttemptCommit {
         }
         state = State.WRITTEN;
         success = successAtCommit.get();
-        boolean held = success == null
-                ? transaction.keepClaim(claimed.record(), checkpoint())
-                : transaction.storeSuccess(success.record());
+        boolean held =
+                success == null ? transaction.keepClaim(claimed.record()) : transaction.storeSuccess(success.record());
         if (!held) {
             throw new TaskStoreException(
                     "The transaction of task " + claimed
                             + " is rolled back, because the task was cancelled or this attempt was superseded. Stop the attempt.",
                     null);
         }
+        Entry checkpoint = checkpoint();
+        if (success == null && checkpoint != null) {
+            checkpointNo = transaction.saveCheckpoint(checkpoint);
+            if (checkpointNo <= claimed.checkpointNo()) {
+                throw new TaskStoreException(
+                        "The transaction of task " + claimed
+                                + " is rolled back, because the task store has lost an earlier checkpoint. Stop the attempt.",
+                        null);
+            }
+        }
+    }
+
+    /** Returns the number of the checkpoint that was written, or 0. */
+    long checkpointNo() {
+        return checkpointNo;
     }
 
     /** Returns whether {@link #write} has run, and prevents a later write, which would follow a rollback to a savepoint. */

@@ -161,6 +161,7 @@ public final class AttemptJournal implements Journal {
             success = commit.success();
         } else if (committed && checkpoint != null) {
             if (written) {
+                claimed.onCheckpointCommitted(commit.checkpointNo());
                 onStored(checkpoint);
             } else {
                 storeNow(checkpoint);

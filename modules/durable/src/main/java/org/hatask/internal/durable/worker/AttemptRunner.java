@@ -338,7 +338,9 @@ public final class AttemptRunner {
     private void writeFinalChange(ClaimedTask claimed, UnaryOperator<TaskRecord> step, @Nullable Throwable thrown) {
         TaskRecord before = claimed.record();
         String progress = claimed.progress();
-        UnaryOperator<TaskRecord> change = record -> step.apply(Transitions.withProgress(record, progress));
+        UnaryOperator<TaskRecord> change = record -> claimed.hasLostCheckpoint()
+                ? Transitions.markInterrupted(record, store.now(), "The task store has lost a checkpoint.")
+                : step.apply(Transitions.withProgress(record, progress));
         CompletableFuture<WriteResult> written = changeWriter
                 .change(claimed, change)
                 .exceptionallyCompose(rejection -> {

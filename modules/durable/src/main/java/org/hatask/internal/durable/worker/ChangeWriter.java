@@ -205,6 +205,9 @@ final class ChangeWriter implements AutoCloseable {
     /** @param batch loses the changes that are written */
     private void write(Map<String, PendingChange> batch) {
         try {
+            batch.values().stream()
+                    .filter(change -> change.entry == null)
+                    .forEach(change -> verifyCheckpoint(change.claimed));
             List<TaskChange> successes = batch.values().stream()
                     .filter(change -> change.entry == null && change.sent == null && change.claimed.isHeld())
                     .map(change -> new TaskChange(change.claimed.record(), change.applyTo(change.claimed.record())))
@@ -232,6 +235,14 @@ final class ChangeWriter implements AutoCloseable {
             } else {
                 batch.forEach((id, change) -> write(new HashMap<>(Map.of(id, change))));
             }
+        }
+    }
+
+    /** Detects that committed work of the attempt is lost, so that its outcome must not count. */
+    private void verifyCheckpoint(ClaimedTask claimed) {
+        long committed = claimed.checkpointNo();
+        if (committed > 0 && store.journal().checkpointNo(claimed.record().id()) < committed) {
+            claimed.markCheckpointLost();
         }
     }
 

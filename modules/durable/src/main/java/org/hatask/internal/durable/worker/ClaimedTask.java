@@ -56,12 +56,14 @@ final class ClaimedTask {
     private volatile @Nullable Attempt attempt;
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
+    private volatile boolean lostCheckpoint;
 
     // Guarded by this object's monitor.
     private @Nullable String progress;
     private @Nullable String unwrittenProgress;
     private boolean writingProgress;
     private long nextProgressNanos;
+    private long checkpointNo;
 
     /**
      * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
@@ -161,6 +163,23 @@ final class ClaimedTask {
     /** Returns whether the attempt builds on other commits than its claim: its own, or those of the tasks before it in its order. */
     boolean dependsOnCommits() {
         return recordsState || record.flow().ordered();
+    }
+
+    synchronized void onCheckpointCommitted(long number) {
+        checkpointNo = Math.max(checkpointNo, number);
+    }
+
+    /** Returns the number of the last checkpoint that the attempt has committed together with its work, or 0. */
+    synchronized long checkpointNo() {
+        return checkpointNo;
+    }
+
+    void markCheckpointLost() {
+        lostCheckpoint = true;
+    }
+
+    boolean hasLostCheckpoint() {
+        return lostCheckpoint;
     }
 
     void markOutOfMemory() {

@@ -268,6 +268,9 @@ public final class TaskWorker {
     }
 
     private void onCapacityChanged(ClaimedTask claimed) {
+        if (claimed.hasLostCheckpoint() && !claimed.isHeld()) {
+            storeMonitor.onCommitLost("a checkpoint of task " + claimed);
+        }
         if (!claimed.holdsLimit()) {
             // The end of a suspect may allow the claim of other suspects.
             if (claimed.record().nodeDeaths() > 0

@@ -14,7 +14,6 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.CannotAcquireLockException;
@@ -87,14 +86,13 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     }
 
     @Override
-    public boolean keepClaim(TaskRecord task, JournalStore.@Nullable Entry checkpoint) {
-        return write(session -> {
-            boolean held = matches(session, LOCK_CLAIM, claimOf(task));
-            if (held && checkpoint != null) {
-                journal.save(session, checkpoint.kind(), List.of(checkpoint));
-            }
-            return held;
-        });
+    public boolean keepClaim(TaskRecord task) {
+        return write(session -> matches(session, LOCK_CLAIM, claimOf(task)));
+    }
+
+    @Override
+    public long saveCheckpoint(JournalStore.Entry checkpoint) {
+        return run(session -> journal.saveNumbered(session, checkpoint));
     }
 
     @Override
@@ -160,7 +158,7 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
         }
     }
 
-    private boolean run(SqlCallback<SqlSession, Boolean> work) {
+    private <T> T run(SqlCallback<SqlSession, T> work) {
         try {
             return work.run(journal.connections().session(transaction.holder().getConnection()));
         } catch (SQLException e) {

@@ -45,6 +45,14 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
             """;
 
     private static final String SAVE_CHECKPOINT = upsert("{checkpoints}", "content", "children", "encryption_key");
+    private static final String RAISE_NUMBER =
+            "UPDATE {checkpoints} SET checkpoint_no = checkpoint_no + 1 WHERE id = :id";
+    private static final String SELECT_NUMBER = "SELECT checkpoint_no FROM {checkpoints} WHERE id = :id";
+
+    /** A separate read would make SERIALIZABLE transactions conflict. */
+    private static final String SAVE_NUMBERED_IN_POSTGRESQL =
+            SAVE_CHECKPOINT + ", checkpoint_no = {checkpoints}.checkpoint_no + 1 RETURNING checkpoint_no";
+
     private static final String SAVE_PROGRESS = upsert("{progress}", "content");
     private static final String SELECT_CHECKPOINT = "SELECT id, content, children FROM {checkpoints} WHERE id = :id";
     private static final String SELECT_PROGRESS = "SELECT id, content FROM {progress} WHERE id IN (:ids)";
@@ -88,12 +96,31 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
     }
 
     /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
-    void save(SqlSession session, Kind kind, List<Entry> entries) throws SQLException {
+    private void save(SqlSession session, Kind kind, List<Entry> entries) throws SQLException {
         Map<String, Entry> latest = new TreeMap<>();
         entries.stream()
                 .filter(entry -> entry.kind() == kind)
                 .forEach(entry -> latest.put(entry.task().id(), entry));
         session.batch(kind == Kind.CHECKPOINT ? SAVE_CHECKPOINT : SAVE_PROGRESS, latest.values(), this::parameters);
+    }
+
+    /** Implements {@link TaskTransaction#saveCheckpoint}. */
+    long saveNumbered(SqlSession session, Entry checkpoint) throws SQLException {
+        Map<String, ?> values = parameters(checkpoint);
+        if (session.database() == Database.POSTGRESQL) {
+            return session.query(SAVE_NUMBERED_IN_POSTGRESQL, values, row -> row.getLong(1))
+                    .get(0);
+        }
+        session.update(SAVE_CHECKPOINT, values);
+        session.update(RAISE_NUMBER, values);
+        return session.query(SELECT_NUMBER, values, row -> row.getLong(1)).get(0);
+    }
+
+    @Override
+    public long checkpointNo(String taskId) {
+        return connections
+                .queryOne(SELECT_NUMBER, Map.of("id", taskId), row -> row.getLong(1))
+                .orElse(0L);
     }
 
     private Map<String, ?> parameters(Entry entry) {
