@@ -236,6 +236,15 @@ public @interface HaTask {
     int priority() default 0;
 
     /**
+     * Sets how many durable tasks or scheduled runs of this method one node executes at a time. These slots belong to this task alone. With
+     * the default, 0, the task shares the slots of {@code ha.durable.concurrency}, which protect the application's connection pool.
+     *
+     * <p>Use a high number for a task that waits without holding a database connection, for example for an HTTP response. A {@link #limit}
+     * applies in addition. A direct task with slots makes the application fail at startup.
+     */
+    int slots() default 0;
+
+    /**
      * Limits the concurrency and the rate of a durable or scheduled task in the whole cluster, or keeps the tasks of each key in order.
      * By default there is no limit.
      *
