@@ -10,7 +10,7 @@
 
   <artifactId>ha-spring-boot-test</artifactId>
   <name>HA Task: test kit</name>
-  <description>Runs several nodes of an application in one JVM, to test node failures</description>
+  <description>Runs tasks under the control of a test, and several nodes of an application in one JVM</description>
 
   <!-- This module's tests start applications, so they are in verification/integration. -->
   <dependencies>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 import static org.mockito.ArgumentMatchers.anyString;
+import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.never;
 import static org.mockito.Mockito.verify;
@@ -223,6 +224,18 @@ class ExistingTestsTest {
             assertThat(stock.add(2)).isZero();
             verify(stock).add(2);
             verify(stock, never()).order(anyString());
+        }
+
+        @Test
+        void theMethodsOfASpyAreStillTasks() throws Exception {
+            doAnswer(call -> CompletableFuture.completedFuture(
+                            TaskContext.current().taskName()))
+                    .when(stock)
+                    .order(anyString());
+
+            assertThat(stock.order("tea").get(60, TimeUnit.SECONDS)).isEqualTo("stock.order");
+            assertThat(stock.describe(new ArrayList<>())).contains("on ha-task-");
+            verify(stock).order(anyString());
         }
     }
 

@@ -84,14 +84,16 @@ final class HaTaskBeanPostProcessor implements BeanPostProcessor {
             return behindScopedProxy(bean, ScopedProxyUtils.getOriginalBeanName(beanName), target);
         }
         Map<Method, TaskDefinition> tasks = definitions.get().definitions(beanName, target);
-        return intercepted(bean, beanName, target, new HaTaskInterceptor(tasks, engine));
+        return intercepted(
+                bean, beanName, target, new HaTaskInterceptor(tasks, engine, TestSupport.spyBeingStubbed(bean)));
     }
 
-    /** A mock or spy is not intercepted, because Mockito's stubbing and verification work only on the test's thread. */
+    /** A mock is not intercepted, because Mockito's stubbing and verification work only on the test's thread. */
     private boolean isMockInStandaloneNode(Object bean) {
         return HaDefaults.isStandalone(beans.getBean(
                         ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME, ConfigurableEnvironment.class))
-                && TestSupport.isMock(bean);
+                && TestSupport.isMock(bean)
+                && !TestSupport.isSpy(bean);
     }
 
     /** Checks the target of a scoped proxy, which needs no interceptor, because the proxy dispatches the tasks. */

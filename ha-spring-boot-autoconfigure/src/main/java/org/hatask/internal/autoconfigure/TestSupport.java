@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
+import java.util.function.Supplier;
 import org.hatask.internal.durable.submit.Transaction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -43,7 +44,7 @@ final class TestSupport {
     boolean isInTestTransaction() {
         // Child threads inherit the test framework's state, but not the transaction itself.
         return isTestTransactionActive != null
-                && Transaction.isOpen()
+                && (Transaction.isOpen() || Transaction.isIgnored())
                 && Boolean.TRUE.equals(ReflectionUtils.invokeMethod(isTestTransactionActive, null));
     }
 
@@ -57,19 +58,35 @@ final class TestSupport {
         return hasMockingDetail(bean, "isSpy");
     }
 
-    private static boolean hasMockingDetail(Object bean, String detail) {
+    /** Supplies the spy behind the bean during the last call of {@code doReturn(…).when(bean).task()}, and otherwise null. */
+    static Supplier<@Nullable Object> spyBeingStubbed(Object bean) {
+        if (!isSpy(bean)) {
+            return () -> null;
+        }
+        return () -> hasMockingDetail(bean, "getMockHandler", "getInvocationContainer", "hasAnswersForStubbing")
+                ? innermostTarget(bean)
+                : null;
+    }
+
+    private static Object innermostTarget(Object bean) {
         Object target = AopProxyUtils.getSingletonTarget(bean);
-        if (target != null) {
-            return hasMockingDetail(target, detail);
-        }
+        return target == null ? bean : innermostTarget(target);
+    }
+
+    /** @param getters the path from Mockito's {@code MockingDetails} to a boolean */
+    private static boolean hasMockingDetail(Object bean, String... getters) {
+        Object target = innermostTarget(bean);
         Method detailsOf =
-                find("org.mockito.Mockito", "mockingDetails", bean.getClass().getClassLoader(), Object.class);
-        if (detailsOf == null) {
-            return false;
+                find("org.mockito.Mockito", "mockingDetails", target.getClass().getClassLoader(), Object.class);
+        Object value = detailsOf == null ? null : ReflectionUtils.invokeMethod(detailsOf, null, target);
+        for (String name : getters) {
+            Method getter = value == null ? null : ReflectionUtils.findMethod(value.getClass(), name);
+            if (getter == null) {
+                return false;
+            }
+            value = ReflectionUtils.invokeMethod(ClassUtils.getInterfaceMethodIfPossible(getter, null), value);
         }
-        Object details = ReflectionUtils.invokeMethod(detailsOf, null, bean);
-        Method getter = ClassUtils.getMethod(detailsOf.getReturnType(), detail);
-        return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(getter, details));
+        return Boolean.TRUE.equals(value);
     }
 
     private static @Nullable Method find(

@@ -39,6 +39,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     private final Map<Method, TaskDefinition> tasks;
     private final Supplier<Engine> engine;
+    private final Supplier<@Nullable Object> spyBeingStubbed;
     private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
@@ -65,7 +66,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             SubmissionCheck submissionCheck,
             CallerContext callerContext) {}
 
-    public HaTaskInterceptor(Map<Method, TaskDefinition> tasks, Supplier<Engine> engine) {
+    /** @param spyBeingStubbed supplies the target while a test stubs one of its methods, which starts no task; otherwise null */
+    public HaTaskInterceptor(
+            Map<Method, TaskDefinition> tasks, Supplier<Engine> engine, Supplier<@Nullable Object> spyBeingStubbed) {
+        this.spyBeingStubbed = spyBeingStubbed;
         this.tasks = Map.copyOf(tasks);
         this.engine = engine;
     }
@@ -78,6 +82,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         }
         if (engine.get().invoker().consumeMarker(task)) {
             return advice.execute(invocation);
+        }
+        Object spy = spyBeingStubbed.get();
+        if (spy != null) {
+            return AopUtils.invokeJoinpointUsingReflection(spy, invocation.getMethod(), invocation.getArguments());
         }
         Engine services = engine.get();
         SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()

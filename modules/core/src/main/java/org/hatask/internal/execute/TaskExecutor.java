@@ -172,6 +172,11 @@ public final class TaskExecutor implements AutoCloseable {
         if (runningAttempt.outcome().isDone()) {
             return runningAttempt.outcome();
         }
+        if (journal != null && inTestTransaction.getAsBoolean()) {
+            runningAttempt.borrowCallerThread();
+            execute(runningAttempt, checkOfArguments(attempt, journal));
+            return runningAttempt.outcome();
+        }
         String task = runningAttempt.taskName();
         TaskThroughput throughput = throughput(task);
         boolean usesRemoteSlot = journal == null && attempt.depth() == 0;

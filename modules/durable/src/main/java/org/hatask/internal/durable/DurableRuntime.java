@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -76,6 +78,8 @@ final class DurableRuntime {
     final BacklogMonitor backlog;
     final ClusterLimits limits;
     final Batches batches;
+    final Housekeeper housekeeper;
+    private final boolean isManual;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
     private final ThreadFactory threads = new DaemonThreads("ha-durable-");
@@ -89,11 +93,12 @@ final class DurableRuntime {
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
+        isManual = manager.isManual();
         TaskStore store = manager.store();
         TaskStore reservedStore = store.reserved();
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
-        results = new ResultPoller(store, dependencies.callbacks(), System::nanoTime);
+        results = new ResultPoller(store, isManual ? Runnable::run : dependencies.callbacks(), System::nanoTime);
         SchedulingNode node = new SchedulingNode(
                 cluster,
                 registry,
@@ -188,8 +193,9 @@ final class DurableRuntime {
                 .scheduleScanEvery(POLL_INTERVAL);
         housekeeping = newScheduler(1);
         new PeriodicJob("save the activity", activity::tick, housekeeping, storeMonitor).scheduleEvery(CHECK_INTERVAL);
-        new Housekeeper(store, changesIn.apply(store), worker.lease(), settings.retention(), System::nanoTime)
-                .start(housekeeping, storeMonitor);
+        housekeeper =
+                new Housekeeper(store, changesIn.apply(store), worker.lease(), settings.retention(), System::nanoTime);
+        housekeeper.start(housekeeping, storeMonitor);
         new PeriodicJob("detect long runs", longRuns::check, housekeeping, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);
 
@@ -200,9 +206,22 @@ final class DurableRuntime {
     }
 
     private ScheduledExecutorService newScheduler(int size) {
-        ScheduledExecutorService scheduler = new GuardedScheduler(size, threads);
+        GuardedScheduler scheduler = new GuardedScheduler(size, threads);
+        if (isManual) {
+            // The scheduler drops all jobs. ManualRuntime calls those that a test needs.
+            scheduler.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
+            scheduler.shutdown();
+        }
         schedulers.add(scheduler);
         return scheduler;
+    }
+
+    CompletableFuture<TaskRecord> resultFuture(String taskId) {
+        CompletableFuture<TaskRecord> result = results.register(taskId);
+        if (isManual && results.onSignal(taskId)) {
+            results.readSignalled();
+        }
+        return awaited.register(taskId, result);
     }
 
     private boolean awaitsResult(String taskId) {
@@ -282,7 +301,9 @@ final class DurableRuntime {
     }
 
     void close() {
-        flushActivity();
+        if (!isManual) {
+            flushActivity();
+        }
         schedulers.forEach(ScheduledExecutorService::shutdownNow);
         worker.close(STOP_TIMEOUT);
         results.close();

@@ -73,6 +73,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     private volatile Optional<CoordinatedScheduler> coordinated = Optional.empty();
 
     private volatile Duration clockOffset = Duration.ZERO;
+    private volatile @Nullable ManualRuntime manual;
 
     /**
      * Creates a manager that is not running yet.
@@ -89,12 +90,29 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
         this.dependencies = dependencies;
     }
 
+    /** Makes stored tasks and schedules run only through the returned object. Must be called before the start. */
+    public ManualRuntime runManually() {
+        // Tasks with equal times are ordered by their ids, so all ids must have the same length.
+        lastId.set(Long.parseLong("100000", Character.MAX_RADIX));
+        ManualRuntime created = new ManualRuntime(this, dependencies);
+        manual = created;
+        return created;
+    }
+
+    boolean isManual() {
+        return manual != null;
+    }
+
     @Override
     public void start() {
         if (!hasStore()) {
             TaskStoreCheck.checkWithoutStore(registry());
             startWithoutStore();
         } else if (runtime.isEmpty() && registry().all().stream().anyMatch(TaskDefinition::isStored)) {
+            if (manual != null) {
+                runtime = Optional.of(manual.start(workerSettings.get()));
+                return;
+            }
             DurableRuntime created = new DurableRuntime(this, dependencies, workerSettings.get());
             runtime = Optional.of(created);
             created.worker.start();
@@ -102,7 +120,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     private void startWithoutStore() {
-        if (coordinated.isEmpty() && !declaredTasks().isEmpty()) {
+        if (!isManual() && coordinated.isEmpty() && !declaredTasks().isEmpty()) {
             coordinated = Optional.of(new CoordinatedScheduler(
                     declaredTasks(), dependencies, () -> Instant.now().plus(clockOffset)));
             coordinated.ifPresent(CoordinatedScheduler::start);
@@ -225,7 +243,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
 
     /** Returns a future that completes when the task has finished. See {@link ResultPoller#register}. */
     CompletableFuture<TaskRecord> resultFuture(String taskId) {
-        return runtime.map(current -> current.awaited.register(taskId, current.results.register(taskId)))
+        return runtime.map(current -> current.resultFuture(taskId))
                 .orElseGet(() -> CompletableFuture.failedFuture(new HaException(
                         notRunningReason() + " The result of task " + taskId + " is not available on this node.")));
     }

@@ -43,6 +43,7 @@ public final class Batches {
     private final ArgumentCodec codec;
     private final BatchParents parents;
     private final BatchSweeps sweeps;
+    private final BatchSteps steps;
     private final BatchCoordinator coordinator;
     private final CancellingBatches cancelling;
     private volatile List<BatchStatus> stuck = List.of();
@@ -67,13 +68,28 @@ public final class Batches {
         ThenTasks thenTasks = new ThenTasks(registry, dependencies.cluster(), ids);
         parents = new BatchParents(tasks, thenTasks, dependencies.executor().callerContext(), this::wake);
         sweeps = new BatchSweeps(tasks, store, this::wake);
-        BatchSteps steps = new BatchSteps(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
+        steps = new BatchSteps(tasks, store, sweeps, thenTasks, retention, parents::mayBeRunning, announce);
         coordinator = new BatchCoordinator(tasks, steps::advance, thread, storeMonitor);
         cancelling = new CancellingBatches(reserved.batches(), System::nanoTime);
     }
 
     public void start() {
         coordinator.start();
+    }
+
+    /** Makes all possible steps on the calling thread, for a test. */
+    public void advanceAll() {
+        boolean changed = true;
+        while (changed) {
+            changed = false;
+            for (Batch batch : store.list(UNFINISHED, null, TaskQuery.MAX)) {
+                BatchState before = batch.state;
+                changed |= steps.advance(batch)
+                        || store.find(batch.id)
+                                .filter(stored -> stored.state != before)
+                                .isPresent();
+            }
+        }
     }
 
     public BatchParents parents() {

@@ -152,10 +152,22 @@ public final class CoordinatedScheduler implements AutoCloseable {
                         Schedule.Key.declared(task.name()), timetable, task.misfire(), schedule.busyUntil(), now)) {
             return schedule.finish(task, null, now).withFailure(schedule.failure());
         }
+        OwnAttempt started = submit(task, timetable.next(), number);
+        attempts.put(task, started);
+        started.outcome().thenRun(this::wake);
+        return schedule;
+    }
+
+    /** Makes one attempt without a record, for a test. */
+    public Outcome runOnce(TaskDefinition task, Instant planned) {
+        return submit(task, planned, 1).outcome().join();
+    }
+
+    private OwnAttempt submit(TaskDefinition task, Instant planned, int number) {
         long deadline = System.nanoTime() + task.runLimits().timeout().toNanos();
         Attempt attempt = new Attempt(
                 task.asRun(),
-                task.name() + "@" + timetable.next(),
+                task.name() + "@" + planned,
                 number,
                 partition(task),
                 epoch(task),
@@ -164,10 +176,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 "",
                 Trace.NONE);
         CompletableFuture<Outcome> outcome =
-                dependencies.executor().submit(attempt, () -> new Object[0], new RunJournal(timetable.next()));
-        attempts.put(task, new OwnAttempt(attempt, outcome));
-        outcome.thenRun(this::wake);
-        return schedule;
+                dependencies.executor().submit(attempt, () -> new Object[0], new RunJournal(planned));
+        return new OwnAttempt(attempt, outcome);
     }
 
     /** Applies the outcome if the attempt has ended. A shutdown counts neither as a failure of the run nor as a node death. */

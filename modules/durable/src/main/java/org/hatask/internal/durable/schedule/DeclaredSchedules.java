@@ -198,7 +198,7 @@ final class DeclaredSchedules {
         return Schedule.create(Schedule.Key.declared(name), tasks.now(), timetable, task.misfire(), template(task));
     }
 
-    private RunTemplate template(TaskDefinition task) {
+    RunTemplate template(TaskDefinition task) {
         byte[] noArguments = node.codec().writeArguments(task, new Object[0]);
         return RunTemplate.of(node.registry(), task, new String(noArguments, StandardCharsets.UTF_8), null);
     }

@@ -2,6 +2,7 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.PeriodicJob;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
+import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the stored schedules to the engine, and runs their periodic work on one thread. Thread-safe. */
@@ -66,7 +68,8 @@ public final class ScheduleRuntime {
         }
     }
 
-    private void declare() {
+    /** Stores the declarations of this node. */
+    public void declare() {
         if (declared.reconcile()) {
             pollJob.runSoon();
         }
@@ -86,6 +89,14 @@ public final class ScheduleRuntime {
                 timer = thread.schedule(pollJob::runSoon, pause.toMillis(), TimeUnit.MILLISECONDS);
             }
         }
+    }
+
+    /** Returns the values for an additional run in a test. A {@code @Scheduled} task needs no stored schedule for this. */
+    public Optional<RunTemplate> templateOf(TaskDefinition task, String id) {
+        Optional<Schedule> stored = scheduler.settle(new Schedule.Key(task.name(), id));
+        return id.isEmpty()
+                ? Optional.of(declared.template(task))
+                : stored.filter(Schedule::isActive).map(Schedule::template);
     }
 
     public Schedules schedules() {

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.submit;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.HaException;
@@ -42,6 +43,18 @@ public final class Transaction {
     /** Returns whether the calling thread is in a transaction that has not completed yet. */
     public static boolean isOpen() {
         return SPRING_TX_PRESENT && TransactionScope.isOpen();
+    }
+
+    /** Treats the outermost transaction of the calling thread as absent while the condition holds. A test never commits its transaction. */
+    public static void ignoreOutermostWhile(BooleanSupplier condition) {
+        if (SPRING_TX_PRESENT) {
+            TransactionScope.IGNORES_OUTERMOST.set(condition);
+        }
+    }
+
+    /** Returns whether the calling thread is in a transaction that is {@linkplain #ignoreOutermostWhile ignored}. */
+    public static boolean isIgnored() {
+        return SPRING_TX_PRESENT && TransactionScope.isIgnored();
     }
 
     /** Returns whether the calling thread is in an open transaction that is not read-only. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -51,6 +52,9 @@ public final class TransactionScope implements TransactionSynchronization {
 
     /** The scopes of the enclosing transactions of this thread, the innermost first. Not set if there are none. */
     private static final ThreadLocal<Deque<TransactionScope>> SUSPENDED = new ThreadLocal<>();
+
+    /** See {@link Transaction#ignoreOutermostWhile}. Set only in tests. */
+    static final ThreadLocal<BooleanSupplier> IGNORES_OUTERMOST = new ThreadLocal<>();
 
     /** The keys of the resources that this transaction has bound; null if its start was not observed. */
     private final @Nullable Set<Object> resourceKeys;
@@ -130,7 +134,12 @@ public final class TransactionScope implements TransactionSynchronization {
             return false;
         }
         TransactionScope scope = current();
-        return scope == null || !scope.committed;
+        return (scope == null || !scope.committed) && !isIgnored();
+    }
+
+    static boolean isIgnored() {
+        BooleanSupplier condition = IGNORES_OUTERMOST.get();
+        return condition != null && SUSPENDED.get() == null && condition.getAsBoolean();
     }
 
     static boolean isWriting() {
@@ -150,6 +159,9 @@ public final class TransactionScope implements TransactionSynchronization {
      * @param resourceKey the key of the resource in {@link TransactionSynchronizationManager}, such as a data source
      */
     public static boolean isWritable(Object resourceKey) {
+        if (isIgnored()) {
+            return false;
+        }
         TransactionScope scope = current();
         if (scope != null && scope.resourceKeys != null) {
             // A resource that this transaction has not bound belongs to an enclosing transaction. The commit and the

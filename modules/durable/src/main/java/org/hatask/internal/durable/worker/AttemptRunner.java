@@ -170,7 +170,7 @@ public final class AttemptRunner {
         return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
     }
 
-    private void start(ClaimedTask claimed) {
+    void start(ClaimedTask claimed) {
         TaskDefinition task = claimed.task();
         long epoch = epoch(task);
         // A MASTER task needs the mastership under which it was claimed.
@@ -325,6 +325,7 @@ public final class AttemptRunner {
         onStored.accept(new TaskChange(claimed.record(), succeeded));
         claimed.setRecord(succeeded);
         remove(claimed, WriteResult.WRITTEN, null);
+        claimed.ended().complete(null);
         startWaitingTasks();
     }
 
@@ -359,6 +360,7 @@ public final class AttemptRunner {
                 }
                 remove(claimed, result, error);
             } finally {
+                claimed.ended().complete(thrown);
                 startWaitingTasks();
             }
         });

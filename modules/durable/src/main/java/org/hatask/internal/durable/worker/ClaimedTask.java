@@ -2,6 +2,7 @@ package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.hatask.Role;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.ClusterLimits;
@@ -51,6 +52,7 @@ final class ClaimedTask {
     private final long claimedNanos;
     private final int rank;
     private final List<TaskLimit> limits;
+    private final CompletableFuture<@Nullable Throwable> ended = new CompletableFuture<>();
     private volatile ClaimState state = ClaimState.WAITING;
     private volatile TaskRecord record;
     private volatile @Nullable Attempt attempt;
@@ -84,6 +86,11 @@ final class ClaimedTask {
         this.record = record;
         this.claimedNanos = claimedNanos;
         this.nextProgressNanos = claimedNanos;
+    }
+
+    /** Returns a future that completes after the final change was reported, with the exception of the method or with null. */
+    CompletableFuture<@Nullable Throwable> ended() {
+        return ended;
     }
 
     String worker() {

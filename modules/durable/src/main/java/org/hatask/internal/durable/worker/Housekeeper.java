@@ -82,7 +82,8 @@ public final class Housekeeper {
         return jobs.stream().anyMatch(job -> job.hasWorkLeft);
     }
 
-    private boolean failExpired() {
+    /** Fails a batch of expired tasks, and returns whether there were any. */
+    public boolean failExpired() {
         List<TaskRecord> outdated = store.outdated(EXPIRED_PER_ROUND);
         if (outdated.isEmpty()) {
             return false;

@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -282,7 +283,17 @@ final class TaskPoller {
         return claimableByName;
     }
 
-    private ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
+    /** Returns the request for the next task of any name. */
+    ClaimRequest requestForOne() {
+        ClusterView view = dependencies.cluster().view();
+        Lease holder = new Lease(
+                Objects.requireNonNull(lease.worker(), "The node is not registered in the task store"),
+                view.self().id());
+        return new ClaimRequest(
+                holder, executableTasks(view), Duration.ZERO, 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
+    }
+
+    ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
         TaskDefinition task = registry.find(record.task()).orElseThrow();
         List<TaskLimit> ofTask = ClusterLimits.applyingTo(task.names(), request.limits());
         return new ClaimedTask(

@@ -156,6 +156,14 @@ public final class TaskWorker {
         shutdownJob.scheduleEvery(RECONCILE_INTERVAL);
     }
 
+    /** Registers the worker in place of {@link #start}. The worker then claims no task by itself, and does not renew its lease. */
+    public ManualWorker startManually(AwaitedTasks awaited) {
+        pollerThread.shutdown();
+        finished.set(true); // A shutdown has no poll to wait for.
+        lease.renew();
+        return new ManualWorker(store, poller, claimedTasks, runner, awaited);
+    }
+
     public WorkerLease lease() {
         return lease;
     }

@@ -28,6 +28,7 @@ import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.RenewalResult;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -202,12 +203,36 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public Instant now() {
-        return clock.now().plus(connections.clockOffset());
+        return connections.time().now(clock);
     }
 
     /** Sets the time of the store ahead of the clock of the database. The test kit does this on all nodes to move the clock. */
     public void setClockOffset(Duration offset) {
-        connections.setClockOffset(offset);
+        connections.setTime(new StoreTime(offset, null));
+    }
+
+    /** Stops the clock of the store at this time, for a test. */
+    public void stopClockAt(Instant time) {
+        connections.setTime(new StoreTime(Duration.ZERO, StoredTimes.normalize(time)));
+    }
+
+    /** Deletes the tasks, schedules, batches and limits of this cluster, for a test. The workers stay registered. */
+    public void deleteAll() {
+        for (String table : List.of(
+                "tasks",
+                "history",
+                "keys",
+                "checkpoints",
+                "progress",
+                "lanes",
+                "signals",
+                "rates",
+                "control",
+                "schedules",
+                "batches")) {
+            connections.runReadCommitted(
+                    session -> session.update("DELETE FROM {" + table + "} WHERE cluster = {cluster}", Map.of()));
+        }
     }
 
     private long databaseMillis() {

@@ -48,8 +48,8 @@ final class TaskStoreConnections implements AutoCloseable {
     private final EncryptedColumns encryptedColumns;
 
     /**
-     * The SQL dialect, created for the first connection. Created again when the clock offset changes, because the
-     * dialect's SQL for the current time contains the offset.
+     * The SQL dialect, created for the first connection. Created again when the {@link StoreTime} changes, because the
+     * dialect's SQL for the current time depends on that value.
      */
     private volatile @Nullable CachedDialect dialect;
 
@@ -62,8 +62,8 @@ final class TaskStoreConnections implements AutoCloseable {
     /** The tables are checked again on another server. */
     private volatile @Nullable String lastServer;
 
-    /** Shared by all pools of a store. See {@link JdbcTaskStore#setClockOffset}. */
-    private final AtomicReference<Duration> clockOffset;
+    /** Shared by all pools of a store. */
+    private final AtomicReference<StoreTime> time;
 
     /**
      * The timeouts of one statement.
@@ -78,7 +78,7 @@ final class TaskStoreConnections implements AutoCloseable {
         }
     }
 
-    private record CachedDialect(Duration clockOffset, SqlDialect dialect) {}
+    private record CachedDialect(StoreTime time, SqlDialect dialect) {}
 
     private enum ExecutionMode {
         /** One statement in auto-commit mode, at the connection's own isolation level. */
@@ -90,7 +90,12 @@ final class TaskStoreConnections implements AutoCloseable {
     }
 
     TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings) {
-        this(pool, settings, new EncryptedColumns(settings), new AtomicBoolean(), new AtomicReference<>(Duration.ZERO));
+        this(
+                pool,
+                settings,
+                new EncryptedColumns(settings),
+                new AtomicBoolean(),
+                new AtomicReference<>(StoreTime.OF_DATABASE));
     }
 
     private TaskStoreConnections(
@@ -98,8 +103,8 @@ final class TaskStoreConnections implements AutoCloseable {
             JdbcStoreSettings settings,
             EncryptedColumns encryptedColumns,
             AtomicBoolean tablesChecked,
-            AtomicReference<Duration> clockOffset) {
-        this.clockOffset = clockOffset;
+            AtomicReference<StoreTime> time) {
+        this.time = time;
         this.pool = pool;
         this.settings = settings;
         this.tablesChecked = tablesChecked;
@@ -110,15 +115,15 @@ final class TaskStoreConnections implements AutoCloseable {
 
     /** Returns an instance that accesses the same tables through another pool. */
     TaskStoreConnections withPool(ConnectionQuota other) {
-        return new TaskStoreConnections(other, settings, encryptedColumns, tablesChecked, clockOffset);
+        return new TaskStoreConnections(other, settings, encryptedColumns, tablesChecked, time);
     }
 
-    Duration clockOffset() {
-        return Objects.requireNonNull(clockOffset.get());
+    StoreTime time() {
+        return Objects.requireNonNull(time.get());
     }
 
-    void setClockOffset(Duration offset) {
-        clockOffset.set(offset);
+    void setTime(StoreTime current) {
+        time.set(current);
     }
 
     /** Runs one query and maps each row. */
@@ -211,9 +216,9 @@ final class TaskStoreConnections implements AutoCloseable {
 
     private SqlDialect dialectFor(Connection connection) throws SQLException {
         CachedDialect cached = dialect;
-        Duration offset = clockOffset();
-        if (cached == null || !cached.clockOffset().equals(offset)) {
-            cached = new CachedDialect(offset, TaskTables.dialect(connection, settings, offset));
+        StoreTime current = time();
+        if (cached == null || !cached.time().equals(current)) {
+            cached = new CachedDialect(current, TaskTables.dialect(connection, settings, current));
             dialect = cached;
         }
         return cached.dialect();

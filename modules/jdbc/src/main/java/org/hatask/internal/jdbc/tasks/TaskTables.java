@@ -3,7 +3,6 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -45,11 +44,9 @@ final class TaskTables {
     /**
      * Returns the dialect for the database of the connection.
      *
-     * @param clockOffset how far the time of the store is ahead of the database's clock
      * @throws SchemaException if the store does not support the database or its version
      */
-    static SqlDialect dialect(Connection connection, JdbcStoreSettings settings, Duration clockOffset)
-            throws SQLException {
+    static SqlDialect dialect(Connection connection, JdbcStoreSettings settings, StoreTime time) throws SQLException {
         Database database = requireSupported(connection, settings);
         String table = settings.table();
         EncryptedColumns encrypted = new EncryptedColumns(settings);
@@ -77,12 +74,7 @@ final class TaskTables {
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.
                         Map.entry("cluster", "'" + settings.cluster() + "'"),
-                        Map.entry(
-                                "now",
-                                clockOffset.isZero()
-                                        ? database.currentTime()
-                                        : database.plusMillis(
-                                                database.currentTime(), Long.toString(clockOffset.toMillis()))),
+                        Map.entry("now", time.sql(database)),
                         Map.entry("databaseTime", database.currentTime()),
                         Map.entry("earliest", SqlTimes.literal(SqlTimes.MIN, database)),
                         Map.entry("columns", "cluster, " + Column.join(Column.IN_HISTORY, Column::name)),

@@ -30,7 +30,7 @@ class SqlTest {
     })
     void databasesThatCanDoIt(String product, String version, int major, int minor, Database database)
             throws Exception {
-        assertThat(TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO)
+        assertThat(TaskTables.dialect(connection(product, version, major, minor), SETTINGS, StoreTime.OF_DATABASE)
                         .database())
                 .isEqualTo(database);
     }
@@ -47,8 +47,8 @@ class SqlTest {
     })
     void databasesThatCannotAreNamed(String product, String version, int major, int minor) {
         assertThatExceptionOfType(SchemaException.class)
-                .isThrownBy(
-                        () -> TaskTables.dialect(connection(product, version, major, minor), SETTINGS, Duration.ZERO))
+                .isThrownBy(() ->
+                        TaskTables.dialect(connection(product, version, major, minor), SETTINGS, StoreTime.OF_DATABASE))
                 .withMessageContaining("ledger")
                 .withMessageContaining(product + " " + version)
                 .withMessageContaining("PostgreSQL 12");

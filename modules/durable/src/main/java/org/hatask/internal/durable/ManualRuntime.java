@@ -1,0 +1,165 @@
+package org.hatask.internal.durable;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.hatask.HaException;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.schedule.CoordinatedScheduler;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.worker.DurableDependencies;
+import org.hatask.internal.durable.worker.ManualWorker;
+import org.hatask.internal.durable.worker.WorkerSettings;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.jspecify.annotations.Nullable;
+
+/** Performs the background work of the {@link DurableRuntime} when a test asks for it. One test at a time may use the instance. */
+public final class ManualRuntime {
+
+    /** Outlasts any pause in a debugger. */
+    private static final Duration LEASE = Duration.ofDays(365);
+
+    private record Started(DurableRuntime runtime, ManualWorker worker) {}
+
+    private final TaskManager manager;
+    private final DurableDependencies dependencies;
+    private volatile @Nullable Started started;
+
+    ManualRuntime(TaskManager manager, DurableDependencies dependencies) {
+        this.manager = manager;
+        this.dependencies = dependencies;
+    }
+
+    DurableRuntime start(WorkerSettings settings) {
+        DurableRuntime runtime = new DurableRuntime(
+                manager,
+                dependencies,
+                new WorkerSettings(LEASE, settings.concurrency(), settings.pollInterval(), settings.retention()));
+        started = new Started(runtime, runtime.worker.startManually(runtime.awaited));
+        return runtime;
+    }
+
+    private Started started() {
+        if (started == null) {
+            throw new IllegalStateException(
+                    manager.hasStore()
+                            ? "The test has no durable tasks. In a slice test, add their beans with @Import."
+                            : manager.notRunningReason());
+        }
+        return started;
+    }
+
+    /** Returns the store, or null if the application stores no tasks. */
+    public @Nullable TaskStore store() {
+        return started == null ? null : manager.store();
+    }
+
+    /** Prepares the next test, after the store was emptied. */
+    public void reset() {
+        started().worker().abandon();
+        started().runtime().limits.refresh();
+        started().runtime().schedules.declare();
+    }
+
+    /** Returns the tasks of this name, or with null of all names, in the order of their submission. */
+    public List<TaskRecord> list(@Nullable String task) {
+        advance();
+        String name = task == null ? null : definition(task).name();
+        List<TaskRecord> found = new ArrayList<>();
+        List<TaskRecord> page;
+        do {
+            TaskQuery.Position after = found.isEmpty() ? null : TaskQuery.Position.of(found.get(found.size() - 1));
+            page = manager.list(new TaskQuery(name, Set.of(), after, TaskQuery.MAX));
+            found.addAll(page);
+        } while (page.size() == TaskQuery.MAX);
+        Collections.reverse(found);
+        return found.stream()
+                .filter(summary -> summary.state() != TaskState.STAGED)
+                .flatMap(summary -> manager.find(summary.id()).stream())
+                .toList();
+    }
+
+    public @Nullable Object[] arguments(TaskRecord task) {
+        return started().worker().arguments(definition(task.task()), task);
+    }
+
+    /** Runs tasks until none is due. */
+    public List<ManualWorker.Result> runDue() {
+        do {
+            advance();
+        } while (started().worker().runNext());
+        return started().worker().takeResults();
+    }
+
+    private void advance() {
+        DurableRuntime runtime = started().runtime();
+        do {
+            runtime.batches.advanceAll();
+        } while (runtime.housekeeper.failExpired());
+        runtime.results.poll();
+    }
+
+    /** Makes the first attempt of an additional run, and returns its error. */
+    public Optional<Throwable> runSchedule(String name, String id, Instant time) {
+        TaskDefinition task = definition(name);
+        if (id.isEmpty() && !task.scheduled()) {
+            throw new IllegalArgumentException(
+                    "Task " + name + " is not @Scheduled. For a schedule of HaSchedules, also pass its id.");
+        }
+        if (id.isEmpty() && !manager.hasStore()) {
+            return runWithoutStore(task, time);
+        }
+        advance();
+        TaskRecord run = started()
+                .runtime()
+                .schedules
+                .templateOf(task, id)
+                .orElseThrow(() -> new IllegalArgumentException("Task " + name + " has no schedule '" + id + "'."))
+                .toTask(
+                        manager.nextId(),
+                        new Schedule.Key(task.name(), id),
+                        time,
+                        manager.now(),
+                        dependencies.cluster().view().self().id());
+        manager.store().submit(List.of(run));
+        if (!started().worker().run(run.id())) {
+            manager.cancel(run.id());
+            throw new IllegalStateException("Task " + name
+                    + " did not run, because its previous run or batch has not finished. Call runDue() first.");
+        }
+        return started().worker().takeResults().stream()
+                .flatMap(result -> Stream.ofNullable(result.error()))
+                .findFirst();
+    }
+
+    private Optional<Throwable> runWithoutStore(TaskDefinition task, Instant time) {
+        Outcome outcome =
+                new CoordinatedScheduler(List.of(), dependencies, InstantSource.fixed(time)).runOnce(task, time);
+        if (outcome instanceof Outcome.Succeeded) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                outcome instanceof Outcome.Failed failed
+                        ? failed.error()
+                        : new HaException("Task " + task + " has failed: " + outcome));
+    }
+
+    private TaskDefinition definition(String name) {
+        TaskRegistry registry = dependencies.registry().get();
+        return registry.find(name)
+                .filter(task -> task.isStored() || task.scheduled())
+                .orElseThrow(() -> new IllegalArgumentException("There is no durable or scheduled task " + name
+                        + ". The tasks are " + manager.ownNames() + "."));
+    }
+}

@@ -1,0 +1,124 @@
+package org.hatask.internal.durable.worker;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.hatask.HaException;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.RecordedCall;
+import org.hatask.internal.durable.model.TaskFailure;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.supervision.Timeouts;
+import org.jspecify.annotations.Nullable;
+
+/** Claims one task at a time when a test asks for it, and waits for the attempt. The thread of the test owns the instance. */
+public final class ManualWorker {
+
+    private static final long CHECK_MILLIS = 10;
+
+    /**
+     * Describes a finished attempt.
+     *
+     * @param error null unless the attempt has failed
+     */
+    public record Result(TaskRecord task, @Nullable Throwable error) {}
+
+    private final TaskStore store;
+    private final TaskPoller poller;
+    private final ClaimedTasks claimedTasks;
+    private final AttemptRunner runner;
+    private final AwaitedTasks awaited;
+
+    /** The tasks whose results the test has not taken yet. */
+    private final List<ClaimedTask> started = new ArrayList<>();
+
+    ManualWorker(
+            TaskStore store, TaskPoller poller, ClaimedTasks claimedTasks, AttemptRunner runner, AwaitedTasks awaited) {
+        this.store = store;
+        this.poller = poller;
+        this.claimedTasks = claimedTasks;
+        this.runner = runner;
+        this.awaited = awaited;
+    }
+
+    /** Runs the next due task, and returns false if there is none. */
+    public boolean runNext() {
+        ClaimRequest request = poller.requestForOne();
+        List<TaskRecord> records = store.claim(request);
+        records.forEach(record -> run(poller.toClaimed(record, request)));
+        return !records.isEmpty();
+    }
+
+    /** Runs a due task regardless of its limits. Returns false if its method was not called. */
+    public boolean run(String id) {
+        ClaimRequest request = poller.requestForOne();
+        TaskRecord record = store.change(id, task -> request.claim(task, store.now()))
+                .orElseThrow()
+                .after();
+        ClaimedTask claimed = poller.toClaimed(record, request);
+        run(claimed);
+        return claimed.attempt() != null;
+    }
+
+    private void run(ClaimedTask claimed) {
+        started.add(claimed);
+        ClaimedTask next;
+        // No other thread may start the task, which would then miss the transaction of the test.
+        synchronized (claimedTasks) {
+            claimedTasks.add(List.of(claimed)).forEach(runner::release);
+            next = claimedTasks.assignSlot();
+        }
+        if (next != null) {
+            runner.start(next);
+        }
+        // The latest task comes first, because its end lets the tasks continue that wait for it.
+        for (int i = started.size() - 1; i >= 0; i--) {
+            ClaimedTask task = started.get(i);
+            while (!task.ended().isDone() && !awaited.isWaiting(task.record().id())) {
+                awaitBriefly(task);
+            }
+        }
+    }
+
+    private static void awaitBriefly(ClaimedTask task) {
+        if (Thread.currentThread().isInterrupted()) {
+            throw new IllegalStateException("The test was interrupted while it waited for task " + task + ".");
+        }
+        Timeouts.completeAfter(task.ended().copy(), null, TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS))
+                .join();
+    }
+
+    /** Returns the attempts that have finished since the last call, in the order of their starts. */
+    public List<Result> takeResults() {
+        List<ClaimedTask> ended =
+                started.stream().filter(task -> task.ended().isDone()).toList();
+        started.removeAll(ended);
+        return ended.stream()
+                .filter(task -> task.attempt() != null)
+                .map(task -> new Result(task.record(), errorOf(task)))
+                .toList();
+    }
+
+    private static @Nullable Throwable errorOf(ClaimedTask task) {
+        Throwable thrown = task.ended().join();
+        TaskFailure failure = task.record().failure();
+        if (failure == null || task.record().state() == TaskState.SUCCEEDED) {
+            return null;
+        }
+        return thrown != null ? thrown : new HaException("Task " + task + " has failed: " + failure.message());
+    }
+
+    /** Interrupts the tasks that still wait for the results of other tasks. */
+    public void abandon() {
+        started.forEach(task -> runner.cancel(task, "its test has ended"));
+        started.clear();
+    }
+
+    /** Deserializes the arguments as an attempt would. */
+    public @Nullable Object[] arguments(TaskDefinition task, TaskRecord record) {
+        return runner.readArguments(task, record, RecordedCall.of(record).arguments());
+    }
+}

@@ -1,0 +1,63 @@
+package org.hatask.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.concurrent.CompletableFuture;
+import org.hatask.HaTask;
+import org.hatask.TaskContext;
+import org.hatask.support.EachGeneration;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.test.annotation.DirtiesContext;
+import org.springframework.transaction.annotation.Transactional;
+
+/** Checks {@link TestTasks} in a {@code @SpringBootTest}. */
+@EachGeneration
+class TestTasksTest {
+
+    @Nested
+    class WithoutATransaction extends TestTasksContract {
+        @Test
+        void aTaskCanWaitForOtherTasks() {
+            CompletableFuture<Integer> total = shop.total();
+
+            assertThat(testTasks.runDue()).hasSize(3);
+            assertThat(total).isCompletedWithValue(14);
+        }
+    }
+
+    @Nested
+    @Transactional
+    class InATestTransaction extends TestTasksContract {}
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration
+    @EnableScheduling
+    static class Nightly {
+        @Scheduled(cron = "0 0 2 * * *")
+        @HaTask(name = "nightly")
+        public void run() {
+            throw new IllegalStateException(
+                    "for " + TaskContext.current().scheduledTime().orElseThrow());
+        }
+    }
+
+    @Nested
+    @SpringBootTest(classes = Nightly.class, properties = "spring.main.lazy-initialization=true")
+    @AutoConfigureTestTasks
+    @DirtiesContext
+    class WithoutATaskStore {
+        @Test
+        void aScheduleRuns(@Autowired TestTasks tasks) {
+            assertThatThrownBy(() -> tasks.runSchedule("nightly"))
+                    .hasMessage("for " + tasks.clock().instant());
+        }
+    }
+}
