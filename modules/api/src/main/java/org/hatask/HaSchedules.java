@@ -1,5 +1,6 @@
 package org.hatask;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -49,6 +50,20 @@ public interface HaSchedules {
 
     /** Returns the schedules of the cluster, starting with those of {@code @Scheduled}. */
     List<HaSchedule> list();
+
+    /**
+     * Starts an extra run of a schedule, and does not wait for it. The planned times do not change. The run is stored immediately, even
+     * in a transaction that is later rolled back.
+     *
+     * @param task the name of the task
+     * @param id the id of the schedule; empty for the schedule of {@code @Scheduled}
+     * @param scheduledTime the {@link TaskContext#scheduledTime()} of the run, or null for now. With null, a run that already waits
+     *     starts instead
+     * @return the schedule after the change
+     * @throws IllegalArgumentException if there is no such schedule, or the time is in the future
+     * @throws IllegalStateException if another run has not finished, because runs do not overlap
+     */
+    HaSchedule runNow(String task, String id, @Nullable Instant scheduledTime);
 
     /**
      * Removes a schedule. A run that is in progress may finish.

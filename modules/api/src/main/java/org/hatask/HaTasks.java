@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * use this interface when you need the task's id or further options.
  *
  * <pre>
- * DurableTask task = tasks.prepare("invoices.send", invoiceId)
+ * DurableTask task = tasks.prepare(() -&gt; invoices.send(invoiceId))
  *         .idempotencyKey("invoice-" + invoiceId)
  *         .startAfter(Duration.ofMinutes(5))
  *         .submit();
@@ -23,10 +23,34 @@ import org.jspecify.annotations.Nullable;
  */
 public interface HaTasks {
 
+    /** Calls one durable task on an injected bean, for {@link #prepare(Call)}. */
+    @FunctionalInterface
+    interface Call {
+
+        /**
+         * Makes the call, and ignores its result.
+         *
+         * @throws Exception declared so that the task's method may have checked exceptions
+         */
+        void run() throws Exception;
+    }
+
     /**
      * Prepares a submission. Nothing is stored until {@link TaskSubmission#submit()} or {@link #submitAll} is called. Method security
      * and method validation check the call here, and throw the same exceptions as for a call of the method. The task runs as the user
      * who submits it.
+     *
+     * <p>The lambda runs once, on the current thread. The bean's proxy records the call of the task instead of executing the method, and
+     * ignores {@link HaTask#offRole()}. A call on {@code this} does not reach the proxy, and runs as an ordinary method.
+     *
+     * @param call calls exactly one task with {@link Delivery#DURABLE}, for example {@code () -> mails.confirm(order)}
+     * @throws IllegalArgumentException if the lambda calls no task, several tasks or a task that is not durable, if the lambda throws a
+     *     checked exception, or if the arguments cannot be serialized
+     */
+    TaskSubmission prepare(Call call);
+
+    /**
+     * Prepares a submission like {@link #prepare(Call)}, for a task whose name is known only at run time.
      *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param arguments the arguments of the method; numbers are widened as in a Java call, so {@code 42} matches a {@code long}
@@ -39,7 +63,7 @@ public interface HaTasks {
      * Submits a task with default options. Unlike a call of the method, this ignores {@link HaTask#offRole()}.
      *
      * @return the stored task
-     * @throws IllegalArgumentException see {@link #prepare}
+     * @throws IllegalArgumentException see {@link #prepare(String, Object...)}
      * @throws TaskStoreException see {@link TaskSubmission#submit}
      */
     default DurableTask submit(String task, @Nullable Object... arguments) {
@@ -141,4 +165,13 @@ public interface HaTasks {
      * @throws IllegalStateException if the task is a child that its {@linkplain #batch batch} has not released yet
      */
     boolean cancel(String taskId);
+
+    /**
+     * Gives a new set of attempts to a task that is {@link TaskState#FAILED}, is {@link TaskState#PARKED}, or waits because no node could
+     * read it. The task keeps its id and its checkpoint, and loses its time to live. The retry takes effect immediately, even in a
+     * transaction that is later rolled back.
+     *
+     * @return false if the task does not exist or is in another state
+     */
+    boolean retry(String taskId);
 }

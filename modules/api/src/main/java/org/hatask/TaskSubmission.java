@@ -1,6 +1,7 @@
 package org.hatask;
 
 import java.time.Duration;
+import java.time.Instant;
 
 /**
  * Collects the options for the submission of one durable task. Obtain an instance from {@link HaTasks#prepare}. Nothing is stored
@@ -29,6 +30,15 @@ public interface TaskSubmission {
      * @return this submission
      */
     TaskSubmission startAfter(Duration delay);
+
+    /**
+     * Delays the first attempt until a time on the clock of the task store. Of this method and {@link #startAfter}, the last call applies.
+     * A child of a {@linkplain HaTasks#batch batch} starts later by the time between its submission and its release.
+     *
+     * @param time at most 36,500 days after the submission; a past time means no delay
+     * @return this submission
+     */
+    TaskSubmission startAt(Instant time);
 
     /**
      * Sets the time after which no attempt may start. A task that still waits for its first attempt or for a retry then becomes

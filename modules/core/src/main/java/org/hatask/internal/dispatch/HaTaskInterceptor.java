@@ -91,14 +91,28 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
                 ? defer(task, invocation, services)
                 : dispatch(task, invocation, services);
-        Object result = task.isDurable()
-                ? services.submissionCheck().checkAndSubmit(task, invocation.getArguments(), call)
-                : call.submit();
+        Object result;
+        if (CallCapture.offer(task, arguments(task, invocation))) {
+            result = resultOfCapturedCall(task);
+        } else if (task.isDurable()) {
+            result = services.submissionCheck().checkAndSubmit(task, invocation.getArguments(), call);
+        } else {
+            result = call.submit();
+        }
         if (task.isSuspending()) {
             return Coroutines.suspendCaller(
                     task, invocation.getArguments(), result instanceof Mono<?> mono ? mono : Mono.justOrEmpty(result));
         }
         return result;
+    }
+
+    private static @Nullable Object resultOfCapturedCall(TaskDefinition task) {
+        if (!task.async() || task.isSuspending()) {
+            return null;
+        }
+        RuntimeException noResult = new IllegalStateException("Task " + task
+                + " has no result inside prepare(…). Submit the task, and pass its id to HaTasks.result(…).");
+        return task.isReactive() ? Mono.error(noResult) : CompletableFuture.failedFuture(noResult);
     }
 
     /** Returns the arguments without the continuation of a Kotlin {@code suspend} function. */

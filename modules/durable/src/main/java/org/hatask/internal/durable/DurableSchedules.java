@@ -1,5 +1,6 @@
 package org.hatask.internal.durable;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -79,6 +80,16 @@ public final class DurableSchedules implements HaSchedules {
         return manager.schedules().list(null, Integer.MAX_VALUE).stream()
                 .map(Schedules.ScheduleView::schedule)
                 .toList();
+    }
+
+    @Override
+    public HaSchedule runNow(String task, String id, @Nullable Instant scheduledTime) {
+        DurableTasks.requireArgument(task, "name of the task");
+        DurableTasks.requireArgument(id, "id of the schedule");
+        return manager.schedules()
+                .run(task, id, scheduledTime)
+                .orElseThrow(() -> new IllegalArgumentException("Task '" + task + "' has no schedule with the id '" + id
+                        + "'. Use an empty id for @Scheduled, or the id of a put(…) whose transaction has committed."));
     }
 
     @Override

@@ -29,6 +29,7 @@ import org.hatask.TaskState;
 import org.hatask.TaskSubmission;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.dispatch.CallCapture;
 import org.hatask.internal.dispatch.DurableCalls;
 import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.durable.batch.BatchStaging;
@@ -122,6 +123,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     }
 
     @Override
+    public TaskSubmission prepare(Call call) {
+        requireArgument(call, "call of the task");
+        CallCapture.Captured captured = CallCapture.capture(call);
+        return new PreparedSubmission(checkArguments(captured.task(), captured.arguments()));
+    }
+
+    @Override
     public TaskSubmission prepare(String task, @Nullable Object... arguments) {
         return new PreparedSubmission(checkCall(task, arguments));
     }
@@ -148,18 +156,21 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             throw new IllegalArgumentException("Task '" + task + "' takes " + expected
                     + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");
         }
-        @Nullable Object[] widened = ArgumentWidening.widen(definition, arguments);
+        return checkArguments(definition, ArgumentWidening.widen(definition, arguments));
+    }
+
+    private CheckedCall checkArguments(TaskDefinition definition, @Nullable Object[] arguments) {
         String serialized;
         try {
-            serialized = serializeArguments(definition, widened);
+            serialized = serializeArguments(definition, arguments);
         } catch (TaskArgumentException e) {
             throw new IllegalArgumentException(
-                    ArgumentWidening.describeMismatch(definition, widened)
+                    ArgumentWidening.describeMismatch(definition, arguments)
                             .orElseGet(() -> String.valueOf(e.getMessage())),
                     e);
         }
-        submissionCheck.requirePassed(definition, widened);
-        return new CheckedCall(definition, serialized, definition.flow().key(widened));
+        submissionCheck.requirePassed(definition, arguments);
+        return new CheckedCall(definition, serialized, definition.flow().key(arguments));
     }
 
     /** Works like {@link #checkCall}, for a call that a schedule will make. */
@@ -208,6 +219,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         private final String arguments;
         private @Nullable String key;
         private Duration delay = Duration.ZERO;
+        private @Nullable Instant startTime;
         private @Nullable Duration timeToLive;
         private TaskFlow flow;
         private boolean replaces;
@@ -233,11 +245,23 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         @Override
         public TaskSubmission startAfter(Duration newDelay) {
             requireArgument(newDelay, "delay of a task");
-            if (newDelay.isNegative() || newDelay.compareTo(MAX_TIME) > 0) {
+            delay = checkDelay(newDelay);
+            startTime = null;
+            return this;
+        }
+
+        private static Duration checkDelay(Duration delay) {
+            if (delay.isNegative() || delay.compareTo(MAX_TIME) > 0) {
                 throw new IllegalArgumentException("The delay of a task must be between 0 and " + MAX_TIME.toDays()
-                        + " days, not " + describe(newDelay) + ".");
+                        + " days, not " + describe(delay) + ".");
             }
-            delay = newDelay;
+            return delay;
+        }
+
+        @Override
+        public TaskSubmission startAt(Instant time) {
+            requireArgument(time, "start time of a task");
+            startTime = time;
             return this;
         }
 
@@ -297,6 +321,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         }
 
         private TaskRecord toRecord(String id, Instant now) {
+            if (startTime != null) {
+                delay = startTime.isAfter(now) ? checkDelay(Duration.between(now, startTime)) : Duration.ZERO;
+            }
+            checkOptions();
             return TaskRecord.submitted(
                             id,
                             storedName(),
@@ -320,7 +348,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         if (prepared.isEmpty()) {
             return List.of();
         }
-        prepared.forEach(PreparedSubmission::checkOptions);
         BatchStaging staging = staging();
         return (staging == null ? submit(prepared, stored -> {}, reason -> {}) : stage(staging, prepared))
                 .stream().map(TaskRecord::view).toList();
@@ -594,5 +621,11 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             throw new IllegalStateException(reason);
         });
         return manager.cancel(taskId).isPresent();
+    }
+
+    @Override
+    public boolean retry(String taskId) {
+        requireArgument(taskId, "id of the task");
+        return manager.retry(taskId).isPresent();
     }
 }

@@ -1,0 +1,167 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/** The application submits, retries and starts its tasks from code. */
+@HaClusterTest(
+        nodes = 1,
+        classes = {EngineAlone.Application.class, TypedSubmissionTest.Mails.class})
+@TasksInH2
+@Timeout(120)
+class TypedSubmissionTest {
+
+    private static final BlockingQueue<Object> EVENTS = new LinkedBlockingQueue<>();
+
+    private static HaTasks tasks;
+    private static HaSchedules schedules;
+    private static Mails mails;
+
+    @EnableScheduling
+    static class Mails {
+
+        private final Mails self;
+
+        Mails(@Lazy Mails self) {
+            this.self = self;
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<String> greet(String name, long times) throws IOException {
+            return CompletableFuture.completedFuture(name + times);
+        }
+
+        @HaTask(name = "unsent", delivery = Delivery.DURABLE)
+        public void unsent() {}
+
+        @HaTask
+        public int count() {
+            throw new AssertionError("must not run");
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void failOnce() throws IOException {
+            if (TaskContext.current().attempt() == 1) {
+                throw new IOException("no mail server");
+            }
+        }
+
+        @HaTask(delivery = Delivery.DURABLE, then = "report")
+        public void greetAll() {
+            tasks.prepare(() -> self.greet("child", 1)).submit();
+        }
+
+        @HaTask(name = "report", delivery = Delivery.DURABLE)
+        public void report(BatchResult batch) {
+            EVENTS.add(batch.results(String.class).toList());
+        }
+
+        @Scheduled(initialDelayString = "P300D", fixedDelayString = "P300D")
+        @HaTask(name = "digest")
+        public void digest() {
+            EVENTS.add(TaskContext.current().scheduledTime().orElseThrow());
+        }
+
+        public void prepareOnThis() {
+            tasks.prepare(this::unsent);
+        }
+    }
+
+    @BeforeAll
+    static void share(HaTestCluster cluster) {
+        tasks = cluster.node("n1").bean(HaTasks.class);
+        schedules = cluster.node("n1").bean(HaSchedules.class);
+        mails = cluster.node("n1").bean(Mails.class);
+    }
+
+    @Test
+    void aCapturedCallRunsWithItsArguments() throws Exception {
+        DurableTask task = tasks.prepare(() -> mails.greet("Ann", 2)).submit();
+
+        assertThat(tasks.result(task.id(), String.class).get()).isEqualTo("Ann2");
+    }
+
+    @Test
+    void aRunningTaskPreparesItsChildren() throws Exception {
+        tasks.prepare(mails::greetAll).submit();
+
+        assertThat(EVENTS.take()).hasToString("[child1]");
+    }
+
+    @Test
+    void anythingButOneDurableCallIsRejectedAndLaterCallsAreNotCaptured() throws Exception {
+        assertThatIllegalArgumentException().isThrownBy(mails::prepareOnThis).withMessageContaining("on 'this'");
+        assertRejected("not durable", mails::count);
+        assertRejected("has no result", () -> mails.greet("Ann", 1).get());
+        assertRejected("2 tasks: [unsent]", () -> {
+            mails.unsent();
+            mails.unsent();
+        });
+
+        assertThat(tasks.list("unsent", Set.of(), 1)).isEmpty();
+        assertThat(mails.greet("Bob", 1).get()).isEqualTo("Bob1");
+    }
+
+    private static void assertRejected(String message, HaTasks.Call call) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> tasks.prepare(call))
+                .withMessageContaining(message);
+    }
+
+    @Test
+    void aTaskIsDueAtItsStartTimeOrAtOnceIfThatHasPassed() {
+        Instant later = Instant.now().plus(Duration.ofDays(2)).truncatedTo(ChronoUnit.DAYS);
+        TaskSubmission submission = tasks.prepare(() -> mails.greet("Ann", 1));
+
+        assertThat(submission.startAt(later).submit().dueAt()).isEqualTo(later);
+        assertThat(submission.startAfter(Duration.ZERO).submit().dueAt()).isBefore(later);
+        DurableTask overdue = submission.startAt(Instant.MIN).submit();
+        assertThat(overdue.dueAt()).isEqualTo(overdue.submittedAt());
+        assertThatIllegalArgumentException().isThrownBy(submission.startAt(Instant.MAX)::submit);
+        assertThatIllegalArgumentException()
+                .isThrownBy(submission.startAt(later).timeToLive(Duration.ofHours(1))::submit)
+                .withMessageContaining("would expire before its start");
+    }
+
+    @Test
+    void aFailedTaskCanBeRetriedUntilItSucceeds() throws Exception {
+        String id = tasks.prepare(mails::failOnce).submit().id();
+        assertThatThrownBy(tasks.result(id, Void.class)::get).hasCauseInstanceOf(IOException.class);
+
+        assertThat(tasks.retry(id)).isTrue();
+
+        tasks.result(id, Void.class).get();
+        assertThat(tasks.retry(id)).isFalse();
+        assertThat(tasks.retry("unknown")).isFalse();
+    }
+
+    @Test
+    void aScheduleRunsNowForTheGivenTime() throws Exception {
+        Instant time = Instant.parse("2020-03-01T02:00:00Z");
+
+        schedules.runNow("digest", "", time);
+
+        assertThat(EVENTS.take()).isEqualTo(time);
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> schedules.runNow("digest", "other", null))
+                .withMessageContaining("no schedule");
+    }
+}
