@@ -37,6 +37,7 @@ class BatchJobs {
 
     static final List<Integer> STARTED = new CopyOnWriteArrayList<>();
     static final List<Closed> CLOSED = new CopyOnWriteArrayList<>();
+static volatile BatchResult lastReceived;
     static final List<Instant> RUNS = new CopyOnWriteArrayList<>();
 
     /** The numbers of the parts that throw. 0 makes {@link #close} throw, and -1 {@link #sum}. */
@@ -166,7 +167,7 @@ class BatchJobs {
 
     @HaTask(name = "close", delivery = DURABLE)
     public void close(BatchResult batch) {
-        CLOSED.add(new Closed(batch, batch.parts().toList()));
+        lastReceived = batch; CLOSED.add(new Closed(batch, batch.parts().toList()));
         unlessBroken(0);
     }
 

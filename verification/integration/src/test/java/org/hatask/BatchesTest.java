@@ -1,5 +1,6 @@
 package org.hatask;
 
+import org.hatask.internal.durable.TaskManager;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -208,7 +209,7 @@ class BatchesTest {
     }
 
     @Test
-    void aNodeWithoutTheTaskOfAChildReadsItsResult() {
+    void aNodeWithoutTheTaskOfAChildReadsItsResultButLeavesThePartsToAnotherNode() {
         HaTasks newer = cluster.add(
                         "n3",
                         Stream.concat(storeProperties().stream(), Stream.of("added=true"))
@@ -221,14 +222,15 @@ class BatchesTest {
         cluster.stop("n3");
         tasks.cancel(batch.children().get(1));
 
-        awaitState(id, BatchState.SUCCEEDED);
-        BatchJobs.Closed closed = CLOSED.get(0);
-        assertThat(closed.batch().results(Long.class)).containsExactly(7L);
-        assertThat(closed.parts())
-                .extracting(BatchResult.Part::state)
-                .containsExactly(TaskState.SUCCEEDED, TaskState.CANCELLED);
-        assertThatThrownBy(closed.parts().get(0)::result).isInstanceOf(TaskResultException.class);
-        assertThatThrownBy(() -> closed.batch().results(Object.class).toList()).hasMessageContaining("exact class");
+        TaskManager older = cluster.node("n1").bean(TaskManager.class);
+eventually(() -> older.unrunnable().stream().anyMatch(waiting -> waiting.why().contains("'added'")));
+assertThat(BatchJobs.lastReceived.results(Long.class)).containsExactly(7L);
+assertThatThrownBy(() -> BatchJobs.lastReceived.results(Object.class).toList()).hasMessageContaining("exact class");
+
+cluster.restart("n3");
+awaitState(id, BatchState.SUCCEEDED);
+assertThat(CLOSED.get(0).parts()).extracting(BatchResult.Part::result).containsExactly(7L, null);
+cluster.stop("n3");
     }
 
     @Test

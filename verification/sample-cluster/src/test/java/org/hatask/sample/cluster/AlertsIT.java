@@ -95,8 +95,8 @@ class AlertsIT extends ProcessTest {
         until(() -> {}, "HaDurableTasksWait");
         page.awaitText("#names-note", "the oldest due task has waited for 1");
 
-        sql("UPDATE ha_task SET arguments = '[1, 2]'");
-        sql("UPDATE ha_task SET attempts = 'corrupt' WHERE id = (SELECT MIN(id) FROM ha_task)");
+        sql("UPDATE ha_task SET state = 'PARKED', failed_at = submitted_at");
+        sql("UPDATE ha_task SET state = 'PENDING', attempts = 'corrupt' WHERE id = (SELECT MIN(id) FROM ha_task)");
         post(n1, "/actuator/ha/durable", "{\"action\": \"resume\", \"task\": \"trouble.durable\"}");
         until(() -> {}, "HaTasksFailed", "HaDurableTasksParked", "HaDurableRecordsUnreadable", "HaNeedsAttention");
         page.awaitText("#view", "PARKED", "1 record could not be read");

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.worker;
 
+import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -34,7 +35,10 @@ public final class UnreadableTasks {
     /** How many returned tasks of one name may be due at a time. The claims of the nodes that cannot read these tasks must skip them. */
     private static final int MAX_RETURNED = 100;
 
-    private static final int MAX_SKIPPED_TICKS = 10;
+    /** How many tasks are in memory at a time, because their arguments may be large. */
+private static final int CHUNK_SIZE = 20;
+
+private static final int MAX_SKIPPED_TICKS = 10;
 
     private final TaskStore store;
     private final ClusterState cluster;
@@ -79,43 +83,48 @@ public final class UnreadableTasks {
     private void review(TaskDefinition task, List<UnreadableGroup> groups) {
         List<TaskRecord> readable = new ArrayList<>();
         for (UnreadableGroup group : groups) {
-            Map<String, String> problems = new HashMap<>();
-            List<TaskRecord> page = store.find(store.unreadable(group, MAX_RETURNED));
-            for (TaskRecord record : page) {
-                findProblem(task, record)
-                        .ifPresentOrElse(
-                                problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
-            }
-            if (!problems.isEmpty()) {
-                Set<String> running = store.incarnations();
-                change(
-                        problems.keySet(),
-                        stored -> Transitions.setAside(
-                                // Forgetting the stopped nodes keeps the groups few.
-                                stored.edit(draft -> draft.unreadableOn.retainAll(running)),
-                                incarnation,
-                                Objects.requireNonNull(problems.get(stored.id()))));
-            }
-        }
-        List<String> returned = readable.stream()
+            for (List<String> ids : chunks(store.unreadable(group, MAX_RETURNED))) { readable.addAll(setAsideUnlessReadable(task, ids)); } }
+List<String> returned = readable.stream()
                 .sorted(Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::submittedAt))
                 .limit(MAX_RETURNED)
                 .filter(record -> record.dueAt().equals(StoredTimes.NEVER))
                 .map(TaskRecord::id)
                 .toList();
-        if (!returned.isEmpty()) {
+        for (List<String> ids : chunks(returned)) {
             // These tasks have already waited for their turn once.
-            change(returned, stored -> Transitions.withDueTime(stored, stored.submittedAt()));
+            change(ids, stored -> Transitions.withDueTime(stored, stored.submittedAt()));
             worker.announce(task.name());
         }
     }
 
-    /** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
+    private static List<List<String>> chunks(List<String> ids) {
+return IntStream.iterate(0, from -> from < ids.size(), from -> from + CHUNK_SIZE).mapToObj(from -> ids.subList(from, Math.min(ids.size(), from + CHUNK_SIZE))).toList();
+}
+
+/** Returns the summaries of the readable tasks. */
+private List<TaskRecord> setAsideUnlessReadable(TaskDefinition task, List<String> ids) {
+List<TaskRecord> readable = new ArrayList<>();
+Map<String, String> problems = new HashMap<>();
+for (TaskRecord record : store.find(ids)) {
+findProblem(task, record).ifPresentOrElse(problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
+}
+if (!problems.isEmpty()) {
+Set<String> running = store.incarnations();
+change(problems.keySet(), stored -> {
+// Forgetting the stopped nodes keeps the groups few.
+TaskRecord pruned = stored.edit(draft -> draft.unreadableOn.retainAll(running));
+return Transitions.setAside(pruned, incarnation, Objects.requireNonNull(problems.get(stored.id())));
+});
+}
+return readable;
+}
+
+/** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
     private Optional<String> findProblem(TaskDefinition task, TaskRecord record) {
         try {
             worker.runner().readArguments(task, record, RecordedCall.of(record).arguments());
             return Optional.empty();
-        } catch (RuntimeException | LinkageError e) {
+        } catch (RuntimeException | Error e) {
             return Optional.of(
                     e instanceof CodecException
                             ? String.valueOf(e.getMessage())
