@@ -210,11 +210,8 @@ class BatchesTest {
 
     @Test
     void aNodeWithoutTheTaskOfAChildReadsItsResultButLeavesThePartsToAnotherNode() {
-        HaTasks newer = cluster.add(
-                        "n3",
-                        Stream.concat(storeProperties().stream(), Stream.of("added=true"))
-                                .toArray(String[]::new))
-                .bean(HaTasks.class);
+        String[] withTask = Stream.concat(storeProperties().stream(), Stream.of("added=true")).toArray(String[]::new);
+HaTasks newer = cluster.add("n3", withTask).bean(HaTasks.class);
         Submitted batch = submitBatch(newer, () -> List.of(newer.submit("added").id(), submitDelayedPart(newer, 1)));
         String id = batch.id();
         eventually(() -> tasks.findBatch(id).orElseThrow().succeeded() == 1);
@@ -227,7 +224,7 @@ eventually(() -> older.unrunnable().stream().anyMatch(waiting -> waiting.why().c
 assertThat(BatchJobs.lastReceived.results(Long.class)).containsExactly(7L);
 assertThatThrownBy(() -> BatchJobs.lastReceived.results(Object.class).toList()).hasMessageContaining("exact class");
 
-cluster.restart("n3");
+cluster.restart("n3", withTask);
 awaitState(id, BatchState.SUCCEEDED);
 assertThat(CLOSED.get(0).parts()).extracting(BatchResult.Part::result).containsExactly(7L, null);
 cluster.stop("n3");

@@ -47,7 +47,6 @@ public record UnrunnableTasks(String task, long waiting, String why, String reme
                         first.task(),
                         ids.size(),
                         "no running version can read task " + first.id() + ". " + first.lastError(),
-                        "Start a version that can read the value, for example with a TaskMigration bean, or cancel the tasks."
-                                + " The command 'restart' discards an unreadable checkpoint"));
+                        "The tasks continue when a suitable version starts. You can also cancel a task, or restart it without its checkpoint"));
     }
 }

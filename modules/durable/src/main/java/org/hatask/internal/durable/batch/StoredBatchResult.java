@@ -147,7 +147,7 @@ public final class StoredBatchResult implements BatchResult {
                     .orElseThrow(() -> new TaskResultException(
                             "Cannot deserialize the result of " + task + ", because this node has no task '"
                                     + task.task()
-                                    + "' with a result. Call BatchResult.results with the exact class of the result.",
+                                    + "' with a result. List that name in formerNames, or call BatchResult.results with the exact class of the result",
                             task.task(),
                             task.id(),
                             task.lastNode(),
