@@ -37,7 +37,7 @@ class BatchJobs {
 
     static final List<Integer> STARTED = new CopyOnWriteArrayList<>();
     static final List<Closed> CLOSED = new CopyOnWriteArrayList<>();
-static volatile BatchResult lastReceived;
+    static volatile BatchResult lastReceived;
     static final List<Instant> RUNS = new CopyOnWriteArrayList<>();
 
     /** The numbers of the parts that throw. 0 makes {@link #close} throw, and -1 {@link #sum}. */
@@ -167,7 +167,8 @@ static volatile BatchResult lastReceived;
 
     @HaTask(name = "close", delivery = DURABLE)
     public void close(BatchResult batch) {
-        lastReceived = batch; CLOSED.add(new Closed(batch, batch.parts().toList()));
+        lastReceived = batch;
+        CLOSED.add(new Closed(batch, batch.parts().toList()));
         unlessBroken(0);
     }
 

@@ -1,6 +1,5 @@
 package org.hatask;
 
-import org.hatask.internal.durable.TaskManager;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -20,6 +19,7 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.BatchJobs.Submitted;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -210,8 +210,9 @@ class BatchesTest {
 
     @Test
     void aNodeWithoutTheTaskOfAChildReadsItsResultButLeavesThePartsToAnotherNode() {
-        String[] withTask = Stream.concat(storeProperties().stream(), Stream.of("added=true")).toArray(String[]::new);
-HaTasks newer = cluster.add("n3", withTask).bean(HaTasks.class);
+        String[] withTask = Stream.concat(storeProperties().stream(), Stream.of("added=true"))
+                .toArray(String[]::new);
+        HaTasks newer = cluster.add("n3", withTask).bean(HaTasks.class);
         Submitted batch = submitBatch(newer, () -> List.of(newer.submit("added").id(), submitDelayedPart(newer, 1)));
         String id = batch.id();
         eventually(() -> tasks.findBatch(id).orElseThrow().succeeded() == 1);
@@ -220,14 +221,16 @@ HaTasks newer = cluster.add("n3", withTask).bean(HaTasks.class);
         tasks.cancel(batch.children().get(1));
 
         TaskManager older = cluster.node("n1").bean(TaskManager.class);
-eventually(() -> older.unrunnable().stream().anyMatch(waiting -> waiting.why().contains("'added'")));
-assertThat(BatchJobs.lastReceived.results(Long.class)).containsExactly(7L);
-assertThatThrownBy(() -> BatchJobs.lastReceived.results(Object.class).toList()).hasMessageContaining("exact class");
+        eventually(() ->
+                older.unrunnable().stream().anyMatch(waiting -> waiting.why().contains("'added'")));
+        assertThat(BatchJobs.lastReceived.results(Long.class)).containsExactly(7L);
+        assertThatThrownBy(() -> BatchJobs.lastReceived.results(Object.class).toList())
+                .hasMessageContaining("exact class");
 
-cluster.restart("n3", withTask);
-awaitState(id, BatchState.SUCCEEDED);
-assertThat(CLOSED.get(0).parts()).extracting(BatchResult.Part::result).containsExactly(7L, null);
-cluster.stop("n3");
+        cluster.restart("n3", withTask);
+        awaitState(id, BatchState.SUCCEEDED);
+        assertThat(CLOSED.get(0).parts()).extracting(BatchResult.Part::result).containsExactly(7L, null);
+        cluster.stop("n3");
     }
 
     @Test

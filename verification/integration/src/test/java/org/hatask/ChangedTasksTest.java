@@ -1,42 +1,41 @@
 package org.hatask;
 
-import org.hatask.internal.cluster.OperatorAction;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.time.Duration;
-import org.awaitility.core.ThrowingRunnable;
-import java.io.IOException;
-import org.springframework.test.util.ReflectionTestUtils;
-import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
-import org.springframework.core.io.ClassPathResource;
-import org.springframework.core.env.Environment;
-import org.springframework.context.annotation.Profile;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Bean;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.Test;
-import org.hatask.test.HaTestNode;
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaClusterTest;
-import org.hatask.spi.TaskMigration;
-import javax.tools.ToolProvider;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.LinkedHashSet;
-import java.net.URLClassLoader;
-import java.net.URL;
-import java.math.BigDecimal;
-import org.hatask.internal.durable.TaskManager;
-import java.util.function.Consumer;
-import java.util.stream.IntStream;
-import java.nio.file.Path;
-import java.util.Set;
-import java.util.Map;
-import java.util.List;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
+import org.awaitility.core.ThrowingRunnable;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.spi.TaskMigration;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Profile;
+import org.springframework.core.env.Environment;
+import org.springframework.core.io.ClassPathResource;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /** Runs the table of the guide "Change a task" with the two versions in the resource folder {@code changed-tasks}. */
 @TasksInH2
@@ -44,109 +43,165 @@ import static org.awaitility.Awaitility.await;
 @Timeout(300)
 class ChangedTasksTest {
 
-private static final List<String> LOG = new CopyOnWriteArrayList<>();
+    private static final List<String> LOG = new CopyOnWriteArrayList<>();
 
-@TempDir private static Path classes;
+    @TempDir
+    private static Path classes;
 
-@Configuration(proxyBeanMethods = false)
-@EngineAlone
-static class Application {
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    static class Application {
 
-@Bean
-static BeanFactoryPostProcessor version(Environment environment) throws Exception {
-URL folder = classes.resolve(environment.getRequiredProperty("shop.version")).toUri().toURL();
-ClassLoader loader = new URLClassLoader(new URL[] {folder}, Application.class.getClassLoader());
-RootBeanDefinition shop = new RootBeanDefinition(loader.loadClass("com.example.changed.Shop"));
-shop.getConstructorArgumentValues().addIndexedArgumentValue(0, (Consumer<String>) LOG::add);
-return beans -> { beans.setBeanClassLoader(loader); ((BeanDefinitionRegistry) beans).registerBeanDefinition("shop", shop); };
-}
+        @Bean
+        static BeanFactoryPostProcessor version(Environment environment) throws Exception {
+            URL folder = classes.resolve(environment.getRequiredProperty("shop.version"))
+                    .toUri()
+                    .toURL();
+            ClassLoader loader = new URLClassLoader(new URL[] {folder}, Application.class.getClassLoader());
+            RootBeanDefinition shop = new RootBeanDefinition(loader.loadClass("com.example.changed.Shop"));
+            shop.getConstructorArgumentValues().addIndexedArgumentValue(0, (Consumer<String>) LOG::add);
+            return beans -> {
+                beans.setBeanClassLoader(loader);
+                ((BeanDefinitionRegistry) beans).registerBeanDefinition("shop", shop);
+            };
+        }
 
-@Bean
-@Profile("migration")
-TaskMigration migration() {
-return (task, kind, stored) -> {
-switch (task) {
-case "shop.renamedConstant" -> stored.replace("size", "BIG", "LARGE");
-case "shop.addedPrimitive" -> stored.putIfAbsent("copies", 1);
-case "shop.removedParameter" -> stored.remove("copies");
-case "shop.types" -> {
-stored.put("total", BigDecimal.valueOf((Double) stored.get("total")));
-stored.put("tags", new LinkedHashSet<>((List<?>) stored.get("tags")));
-}
-default -> stored.replaceAll((name, value) -> value instanceof Map<?, ?> price ? Map.of("amount", price.get("cents")) : value);
-}
-return stored;
-};
-}
-}
+        @Bean
+        @Profile("migration")
+        TaskMigration migration() {
+            return (task, kind, stored) -> {
+                switch (task) {
+                    case "shop.renamedConstant" -> stored.replace("size", "BIG", "LARGE");
+                    case "shop.addedPrimitive" -> stored.putIfAbsent("copies", 1);
+                    case "shop.removedParameter" -> stored.remove("copies");
+                    case "shop.types" -> {
+                        stored.put("total", BigDecimal.valueOf((Double) stored.get("total")));
+                        stored.put("tags", new LinkedHashSet<>((List<?>) stored.get("tags")));
+                    }
+                    default ->
+                        stored.replaceAll((name, value) ->
+                                value instanceof Map<?, ?> price ? Map.of("amount", price.get("cents")) : value);
+                }
+                return stored;
+            };
+        }
+    }
 
-@Test
-void storedTasksSurviveEveryChangeOfTheGuide(HaTestCluster cluster) throws IOException {
-compile("old");
-compile("new");
-HaTestNode old = cluster.add("old", "shop.version=old");
-List<String> checkpoints = storeTasks(old);
-HaTestNode updated = startNewVersionBeside(old, cluster);
+    @Test
+    void storedTasksSurviveEveryChangeOfTheGuide(HaTestCluster cluster) throws IOException {
+        compile("old");
+        compile("new");
+        HaTestNode old = cluster.add("old", "shop.version=old");
+        List<String> checkpoints = storeTasks(old);
+        HaTestNode updated = startNewVersionBeside(old, cluster);
 
-cluster.stop("old");
-TaskOperator operator = TaskOperator.at(updated);
-updated.bean(TaskManager.class).paused().forEach(operator::resume);
-checkpoints.forEach(operator::retry);
-awaitLog("reordered 1 to 2", "renamedParameter a", "addedParameter null a", "renamedClass Customer[name=ann]", "fields Address[city=Rome, zip=null] Note[text=hi]", "widened 3", "checkpoint Customer[name=ann]");
-eventually(() -> assertThat(Operator.read(updated.context(), "durable").get("unrunnable").findValuesAsText("task"))
-.containsExactly("shop.addedPrimitive", "shop.checkpoint", "shop.oldName", "shop.refund", "shop.removedParameter", "shop.renamedConstant", "shop.scheduled", "shop.sum", "shop.types"));
-operator.resume("shop.ship"); // Refreshes the status.
-assertThat(Operator.read(updated.context(), "status").toString()).contains("shop.oldName", "price.amount", "TaskMigration");
+        cluster.stop("old");
+        TaskOperator operator = TaskOperator.at(updated);
+        updated.bean(TaskManager.class).paused().forEach(operator::resume);
+        checkpoints.forEach(operator::retry);
+        awaitLog(
+                "reordered 1 to 2",
+                "renamedParameter a",
+                "addedParameter null a",
+                "renamedClass Customer[name=ann]",
+                "fields Address[city=Rome, zip=null] Note[text=hi]",
+                "widened 3",
+                "checkpoint Customer[name=ann]");
+        eventually(() -> assertThat(Operator.read(updated.context(), "durable")
+                        .get("unrunnable")
+                        .findValuesAsText("task"))
+                .containsExactly(
+                        "shop.addedPrimitive",
+                        "shop.checkpoint",
+                        "shop.oldName",
+                        "shop.refund",
+                        "shop.removedParameter",
+                        "shop.renamedConstant",
+                        "shop.scheduled",
+                        "shop.sum",
+                        "shop.types"));
+        operator.resume("shop.ship"); // Refreshes the status.
+        assertThat(Operator.read(updated.context(), "status").toString())
+                .contains("shop.oldName", "price.amount", "TaskMigration");
 
-awaitUnreadable(operator, checkpoints.get(1));
-assertThat(operator.attempts(checkpoints.get(1))).hasSize(1);
-operator.command("durable", "restart", "id=" + checkpoints.get(1));
-awaitLog("checkpoint null");
+        awaitUnreadable(operator, checkpoints.get(1));
+        assertThat(operator.attempts(checkpoints.get(1))).hasSize(1);
+        operator.command("durable", "restart", "id=" + checkpoints.get(1));
+        awaitLog("checkpoint null");
 
-cluster.add("migrating", "shop.version=new", "spring.profiles.active=migration");
-eventually(() -> assertThat(LOG).containsSubsequence("newName 1999", "newName 2000"));
-awaitLog("newName 1999", "newName 2000", "renamedConstant LARGE", "addedPrimitive 1", "removedParameter a", "types 1.5 [a]", "checkpoint Price[amount=5]", "sum [Price[amount=6]]", "refund [Price[amount=7]]", "scheduled Price[amount=8]");
-assertThat(Operator.read(updated.context(), "durable").get("unrunnable")).isEmpty();
-}
+        cluster.add("migrating", "shop.version=new", "spring.profiles.active=migration");
+        eventually(() -> assertThat(LOG).containsSubsequence("newName 1999", "newName 2000"));
+        awaitLog(
+                "newName 1999",
+                "newName 2000",
+                "renamedConstant LARGE",
+                "addedPrimitive 1",
+                "removedParameter a",
+                "types 1.5 [a]",
+                "checkpoint Price[amount=5]",
+                "sum [Price[amount=6]]",
+                "refund [Price[amount=7]]",
+                "scheduled Price[amount=8]");
+        assertThat(Operator.read(updated.context(), "durable").get("unrunnable"))
+                .isEmpty();
+    }
 
-/** Stores the values of the old version, and returns the ids of the failed tasks that have a checkpoint. */
-private static List<String> storeTasks(HaTestNode old) {
-TaskManager manager = old.bean(TaskManager.class);
-HaTasks tasks = old.bean(HaTasks.class);
-Set<String> running = Set.of("shop.checkpoint", "shop.batch", "shop.quote", "shop.charge");
-manager.ownNames().stream().filter(name -> !running.contains(name)).forEach(manager::pause);
-ReflectionTestUtils.invokeMethod(old.context().getBean("shop"), "submit", old.bean(HaSchedules.class));
-TaskOperator.at(old).command("schedules", "run", "task=shop.scheduled", "id=daily"); List<String> ids = Stream.of(false, true, true).map(ofPrice -> tasks.submit("shop.checkpoint", ofPrice).id()).toList();
-eventually(() -> assertThat(ids).allMatch(id -> tasks.find(id).orElseThrow().state() == TaskState.FAILED));
-eventually(() -> assertThat(manager.dueCounts()).containsKeys("shop.sum", "shop.refund", "shop.scheduled"));
-return ids;
-}
+    /** Stores the values of the old version, and returns the ids of the failed tasks that have a checkpoint. */
+    private static List<String> storeTasks(HaTestNode old) {
+        TaskManager manager = old.bean(TaskManager.class);
+        HaTasks tasks = old.bean(HaTasks.class);
+        Set<String> running = Set.of("shop.checkpoint", "shop.batch", "shop.quote", "shop.charge");
+        manager.ownNames().stream().filter(name -> !running.contains(name)).forEach(manager::pause);
+        ReflectionTestUtils.invokeMethod(old.context().getBean("shop"), "submit", old.bean(HaSchedules.class));
+        TaskOperator.at(old).command("schedules", "run", "task=shop.scheduled", "id=daily");
+        List<String> ids = Stream.of(false, true, true)
+                .map(ofPrice -> tasks.submit("shop.checkpoint", ofPrice).id())
+                .toList();
+        eventually(() ->
+                assertThat(ids).allMatch(id -> tasks.find(id).orElseThrow().state() == TaskState.FAILED));
+        eventually(() -> assertThat(manager.dueCounts()).containsKeys("shop.sum", "shop.refund", "shop.scheduled"));
+        return ids;
+    }
 
-private static HaTestNode startNewVersionBeside(HaTestNode old, HaTestCluster cluster) {
-ReflectionTestUtils.invokeMethod(cluster.add("canary", "shop.version=new").context().getBean("shop"), "submit");
-// The stop makes the old node claim the new values first.
-cluster.stop("canary");
-TaskOperator.at(old).resume("shop.ship");
-eventually(() -> assertThat(old.bean(TaskManager.class).unrunnable()).anyMatch(tasks -> tasks.task().equals("shop.ship")));
-HaTestNode updated = cluster.add("new", "shop.version=new");
-eventually(() -> assertThat(LOG).isEqualTo(IntStream.range(0, 9).mapToObj(i -> "ship " + i).toList()));
-LOG.clear(); return updated;
-}
+    private static HaTestNode startNewVersionBeside(HaTestNode old, HaTestCluster cluster) {
+        ReflectionTestUtils.invokeMethod(
+                cluster.add("canary", "shop.version=new").context().getBean("shop"), "submit");
+        // The stop makes the old node claim the new values first.
+        cluster.stop("canary");
+        TaskOperator.at(old).resume("shop.ship");
+        eventually(() -> assertThat(old.bean(TaskManager.class).unrunnable())
+                .anyMatch(tasks -> tasks.task().equals("shop.ship")));
+        HaTestNode updated = cluster.add("new", "shop.version=new");
+        eventually(() -> assertThat(LOG)
+                .isEqualTo(IntStream.range(0, 9).mapToObj(i -> "ship " + i).toList()));
+        LOG.clear();
+        return updated;
+    }
 
-private static void awaitUnreadable(TaskOperator operator, String id) {
-eventually(() -> assertThat(operator.detail("durable", id).get("task").get("unreadable").asBoolean()).isTrue());
-}
+    private static void awaitUnreadable(TaskOperator operator, String id) {
+        eventually(() -> assertThat(operator.detail("durable", id)
+                        .get("task")
+                        .get("unreadable")
+                        .asBoolean())
+                .isTrue());
+    }
 
-private static void awaitLog(String... lines) {
-eventually(() -> assertThat(LOG).containsExactlyInAnyOrder(lines));
-LOG.removeAll(List.of(lines));
-}
+    private static void awaitLog(String... lines) {
+        eventually(() -> assertThat(LOG).containsExactlyInAnyOrder(lines));
+        LOG.removeAll(List.of(lines));
+    }
 
-private static void eventually(ThrowingRunnable assertion) { await().atMost(TestNodes.TIMEOUT).untilAsserted(assertion); }
+    private static void eventually(ThrowingRunnable assertion) {
+        await().atMost(TestNodes.TIMEOUT).untilAsserted(assertion);
+    }
 
-private static void compile(String version) throws IOException {
-Path folder = Files.createDirectory(classes.resolve(version));
-Path source = Files.write(folder.resolve("Shop.java"), new ClassPathResource("changed-tasks/" + version + "/Shop.java").getContentAsByteArray());
-assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-parameters", "-proc:none", "-d", folder.toString(), source.toString())).isZero();
-}
+    private static void compile(String version) throws IOException {
+        Path folder = Files.createDirectory(classes.resolve(version));
+        Path source = Files.write(
+                folder.resolve("Shop.java"),
+                new ClassPathResource("changed-tasks/" + version + "/Shop.java").getContentAsByteArray());
+        assertThat(ToolProvider.getSystemJavaCompiler()
+                        .run(null, null, null, "-parameters", "-proc:none", "-d", folder.toString(), source.toString()))
+                .isZero();
+    }
 }

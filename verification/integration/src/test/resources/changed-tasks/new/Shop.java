@@ -17,9 +17,14 @@ import org.hatask.TaskKey;
 /** The tasks after the changes of {@code ChangedTasksTest}, which compiles this file. */
 public class Shop {
 
-    enum Speed { SLOW, FAST }
+    enum Speed {
+        SLOW,
+        FAST
+    }
 
-    enum Size { LARGE }
+    enum Size {
+        LARGE
+    }
 
     interface Payment {}
 
@@ -45,7 +50,8 @@ public class Shop {
 
     public void submit() {
         for (int i = 0; i < 9; i++) {
-            tasks.submit("shop.ship", "key", i, i % 3 == 0 ? Speed.FAST : Speed.SLOW, i % 3 == 1 ? new Card() : new Cash());
+            tasks.submit(
+                    "shop.ship", "key", i, i % 3 == 0 ? Speed.FAST : Speed.SLOW, i % 3 == 1 ? new Card() : new Cash());
         }
         tasks.submit("shop.newName", "key", new Price(2000));
     }

@@ -19,9 +19,13 @@ import org.hatask.Timing;
 /** The tasks before the changes of {@code ChangedTasksTest}, which compiles this file. */
 public class Shop {
 
-    enum Speed { SLOW }
+    enum Speed {
+        SLOW
+    }
 
-    enum Size { BIG }
+    enum Size {
+        BIG
+    }
 
     interface Payment {}
 

@@ -43,10 +43,11 @@ public record UnrunnableTasks(String task, long waiting, String why, String reme
                 .toList();
         return store.summaries(ids.stream().limit(1).toList()).stream()
                 .findFirst()
-                .map(first -> new UnrunnableTasks(
-                        first.task(),
-                        ids.size(),
-                        "no running version can read task " + first.id() + ". " + first.lastError(),
-                        "The tasks continue when a suitable version starts. You can also cancel a task, or restart it without its checkpoint"));
+                .map(
+                        first -> new UnrunnableTasks(
+                                first.task(),
+                                ids.size(),
+                                "no running version can read task " + first.id() + ". " + first.lastError(),
+                                "The tasks continue when a suitable version starts. You can also cancel a task, or restart it without its checkpoint"));
     }
 }

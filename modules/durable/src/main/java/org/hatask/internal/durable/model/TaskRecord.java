@@ -108,7 +108,11 @@ public record TaskRecord(
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
         // cleaned.
-        check(OneLine.isClean(id) && OneLine.isClean(task), "its id or name contains a control character");
+        check(
+                OneLine.isClean(id)
+                        && OneLine.isClean(task)
+                        && unreadableOn.stream().allMatch(OneLine::isClean),
+                "its id, its name or an incarnation contains a control character");
         submittedBy = OneLine.of(submittedBy);
         progress = progress == null ? null : OneLine.of(progress);
         check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.worker;
 
-import java.util.stream.IntStream;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -36,9 +36,9 @@ public final class UnreadableTasks {
     private static final int MAX_RETURNED = 100;
 
     /** How many tasks are in memory at a time, because their arguments may be large. */
-private static final int CHUNK_SIZE = 20;
+    private static final int CHUNK_SIZE = 20;
 
-private static final int MAX_SKIPPED_TICKS = 10;
+    private static final int MAX_SKIPPED_TICKS = 10;
 
     private final TaskStore store;
     private final ClusterState cluster;
@@ -83,8 +83,11 @@ private static final int MAX_SKIPPED_TICKS = 10;
     private void review(TaskDefinition task, List<UnreadableGroup> groups) {
         List<TaskRecord> readable = new ArrayList<>();
         for (UnreadableGroup group : groups) {
-            for (List<String> ids : chunks(store.unreadable(group, MAX_RETURNED))) { readable.addAll(setAsideUnlessReadable(task, ids)); } }
-List<String> returned = readable.stream()
+            for (List<String> ids : chunks(store.unreadable(group, MAX_RETURNED))) {
+                readable.addAll(setAsideUnlessReadable(task, ids));
+            }
+        }
+        List<String> returned = readable.stream()
                 .sorted(Comparator.comparing(TaskRecord::dueAt).thenComparing(TaskRecord::submittedAt))
                 .limit(MAX_RETURNED)
                 .filter(record -> record.dueAt().equals(StoredTimes.NEVER))
@@ -98,28 +101,32 @@ List<String> returned = readable.stream()
     }
 
     private static List<List<String>> chunks(List<String> ids) {
-return IntStream.iterate(0, from -> from < ids.size(), from -> from + CHUNK_SIZE).mapToObj(from -> ids.subList(from, Math.min(ids.size(), from + CHUNK_SIZE))).toList();
-}
+        return IntStream.iterate(0, from -> from < ids.size(), from -> from + CHUNK_SIZE)
+                .mapToObj(from -> ids.subList(from, Math.min(ids.size(), from + CHUNK_SIZE)))
+                .toList();
+    }
 
-/** Returns the summaries of the readable tasks. */
-private List<TaskRecord> setAsideUnlessReadable(TaskDefinition task, List<String> ids) {
-List<TaskRecord> readable = new ArrayList<>();
-Map<String, String> problems = new HashMap<>();
-for (TaskRecord record : store.find(ids)) {
-findProblem(task, record).ifPresentOrElse(problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
-}
-if (!problems.isEmpty()) {
-Set<String> running = store.incarnations();
-change(problems.keySet(), stored -> {
-// Forgetting the stopped nodes keeps the groups few.
-TaskRecord pruned = stored.edit(draft -> draft.unreadableOn.retainAll(running));
-return Transitions.setAside(pruned, incarnation, Objects.requireNonNull(problems.get(stored.id())));
-});
-}
-return readable;
-}
+    /** Returns the summaries of the readable tasks. */
+    private List<TaskRecord> setAsideUnlessReadable(TaskDefinition task, List<String> ids) {
+        List<TaskRecord> readable = new ArrayList<>();
+        Map<String, String> problems = new HashMap<>();
+        for (TaskRecord record : store.find(ids)) {
+            findProblem(task, record)
+                    .ifPresentOrElse(
+                            problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
+        }
+        if (!problems.isEmpty()) {
+            Set<String> running = store.incarnations();
+            change(problems.keySet(), stored -> {
+                // Forgetting the stopped nodes keeps the groups few.
+                TaskRecord pruned = stored.edit(draft -> draft.unreadableOn.retainAll(running));
+                return Transitions.setAside(pruned, incarnation, Objects.requireNonNull(problems.get(stored.id())));
+            });
+        }
+        return readable;
+    }
 
-/** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
+    /** Reads only the arguments. The method alone determines the types of a checkpoint and of the results in a batch. */
     private Optional<String> findProblem(TaskDefinition task, TaskRecord record) {
         try {
             worker.runner().readArguments(task, record, RecordedCall.of(record).arguments());
