@@ -103,7 +103,7 @@ public interface TaskContext {
     String taskId();
 
     /**
-     * Returns the number of this attempt, starting at 1. Interrupted and lost attempts are numbered too, so the number may exceed
+     * Returns the number of this attempt, starting at 1. Snoozed, interrupted and lost attempts are numbered too, so the number may exceed
      * {@link Retry#maxAttempts()}.
      */
     int attempt();

@@ -138,7 +138,11 @@ abstract class CommitBoundaryTest {
                     write("a");
                     crash();
                 }),
-                new Case("a checked exception", "twice", FAILED, "a a", () -> {
+                new Case("a snooze", "plain", SUCCEEDED, "a", () -> {
+write("a");
+if (first.getAndSet(false)) { throw new SnoozeException(Duration.ZERO); }
+}),
+new Case("a checked exception", "twice", FAILED, "a a", () -> {
                     write("a");
                     throw new IOException();
                 }),

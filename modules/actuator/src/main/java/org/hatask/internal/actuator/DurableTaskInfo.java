@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param taskKey the start of the {@link org.hatask.TaskKey} argument
  * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
  * @param unreadable whether the task waits for a node that can read its values
+ * @param snoozeReason why the task waits, if its method has asked for the wait
  * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
@@ -38,7 +39,7 @@ public record DurableTaskInfo(
         @Nullable String node,
         int attempts,
         int maxAttempts,
-        @Nullable String progress,
+        @Nullable String progress, @Nullable String snoozeReason,
         @Nullable String error,
         @Nullable String errorGroup) {
 
@@ -62,7 +63,7 @@ public record DurableTaskInfo(
                 task.view().node(),
                 task.attempt(),
                 task.maxAttempts(),
-                task.progress(),
+                task.progress(), task.snoozeReason(),
                 task.failure() == null ? null : task.failure().message(),
                 task.failure() == null ? null : ErrorGroup.of(task.failure()).id());
     }

@@ -1,5 +1,6 @@
 package org.hatask.internal.dispatch;
 
+import org.hatask.SnoozeException;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
@@ -74,7 +75,7 @@ public final class RetryPolicy {
 
     /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */
     public boolean covers(Outcome.Failed failed) {
-        return !isRejection(failed)
+        return !isRejection(failed) && !failed.isCausedBy(SnoozeException.class)
                 && !matches(settings.noRetryFor(), failed)
                 && (settings.retryFor().isEmpty() || matches(settings.retryFor(), failed));
     }

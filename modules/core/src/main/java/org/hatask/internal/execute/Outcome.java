@@ -1,5 +1,8 @@
 package org.hatask.internal.execute;
 
+import org.hatask.internal.text.OneLine;
+import org.hatask.internal.text.Durations;
+import org.hatask.SnoozeException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +28,8 @@ public sealed interface Outcome {
         NOT_SENT,
         REFUSED,
         UNKNOWN,
-        CANCELLED
+        CANCELLED,
+ SNOOZED
     }
 
     OutcomeKind kind();
@@ -78,7 +82,13 @@ public sealed interface Outcome {
             return new Failed(error, names);
         }
 
-        /** Returns whether the exception or one of its causes has this type. */
+        /** Returns a snooze if the exception or one of its causes requests one, and otherwise this failure. */
+Outcome orSnoozed() {
+return causes().filter(SnoozeException.class::isInstance).map(SnoozeException.class::cast).findFirst()
+.<Outcome>map(snooze -> new Snoozed(Durations.min(snooze.delay(), TaskDefinition.NO_LIMIT), OneLine.of(String.valueOf(snooze.getMessage()), Snoozed.MAX_REASON))).orElse(this);
+}
+
+/** Returns whether the exception or one of its causes has this type. */
         public boolean isCausedBy(Class<? extends Throwable> type) {
             return causes().anyMatch(type::isInstance);
         }
@@ -215,7 +225,16 @@ public sealed interface Outcome {
         }
     }
 
-    /** The caller cancelled the call or stopped waiting. */
+    /** The method of a durable task or a scheduled run has asked to start again after the delay. */
+record Snoozed(Duration delay, String reason) implements Outcome {
+
+private static final int MAX_REASON = 200;
+
+@Override
+public OutcomeKind kind() { return OutcomeKind.SNOOZED; }
+}
+
+/** The caller cancelled the call or stopped waiting. */
     record Cancelled() implements Outcome {
 
         @Override

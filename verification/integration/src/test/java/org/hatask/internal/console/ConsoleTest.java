@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.hatask.SnoozeException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -171,6 +172,7 @@ class ConsoleTest {
             if (amount < 0) {
                 throw new IllegalStateException("the account is empty");
             }
+if (amount == 0) { throw new SnoozeException(Duration.ofHours(1), "the bank is closed"); }
         }
     }
 
@@ -863,6 +865,8 @@ class ConsoleTest {
 
             order("cancel", failed);
             await().until(() -> durable.find(next).orElseThrow().state() == TaskState.SUCCEEDED);
+durable.submit("ledger.apply", "other", 0);
+browser.awaitText("#durable", "snoozed until", "the bank is closed");
             awaitLevel("OK");
         } finally {
             nodes.stop("limited");

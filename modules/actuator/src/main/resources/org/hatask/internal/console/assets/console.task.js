@@ -40,7 +40,7 @@ export function attempts(history, now) {
       cell('Node', nodeId, epoch > 0 && h('small', null, `epoch ${epoch}`)),
       cell('Started', moment(startedAt, now)),
       figure('Took', since(startedAt, endedAt ?? now)),
-      longCell('Error', error ? failed(error) : unknown()),
+      longCell('Error', end === 'SNOOZED' ? error : error ? failed(error) : unknown()),
       hasTraces && longCell('Trace id', traceId ? code(traceId) : unknown())));
   return section({ id: 'attempts', title: 'Attempts', note: history.at(-1)?.number > history.length && 'the first and the latest' },
     rows.length === 0 ? empty('No attempt has started yet.')
@@ -55,6 +55,7 @@ function details({ task, nodeDeaths, cancelRequested, hasCheckpoint, batch, star
     'Scheduled for': scheduledFor && moment(scheduledFor, now),
     Submitted: `${moment(task.submittedAt, now)} by ${task.submittedBy}`,
     Due: task.unreadable ? 'when a node can read it' : !task.endedAt && moment(task.dueAt, now),
+    Snoozed: task.snoozeReason,
     Expires: task.expiresAt && moment(task.expiresAt, now),
     Finished: task.endedAt && moment(task.endedAt, now),
     Attempts: attemptCount(task),
@@ -79,17 +80,18 @@ export function taskTable(tasks, now, withNames = true) {
         task.taskKey !== undefined && h('small', { class: 'id' }, `key ${task.taskKey}`),
         task.priority !== 0 && h('small', null, `priority ${task.priority}`)),
       cell('State', stateBadge(task.state), task.haltsKey && h('small', { class: 'failed' }, 'halts its key'),
+        task.snoozeReason !== undefined && h('small', null, `snoozed until ${moment(task.dueAt, now)}`),
         task.state === 'FAILED' && !task.failedAt && h('small', null, 'dismissed')),
       cell('Submitted', moment(task.submittedAt, now), h('small', null, `by ${task.submittedBy}`)),
       cell('Node', task.node ?? unknown()),
       figure('Attempts', attemptCount(task)),
-      longCell('Message', task.error ? failed(task.error) : task.progress ?? unknown()),
+      longCell('Message', task.error ? failed(task.error) : task.snoozeReason ?? task.progress ?? unknown()),
       actionCell(taskCommands(task)))));
 }
 
-/** A retry by an operator grants further attempts, so the count can exceed the maximum. */
+/** A snooze or a retry by an operator grants further attempts, so the count can exceed the maximum. */
 function attemptCount(task) {
-  return task.attempts > task.maxAttempts ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
+  return task.attempts > task.maxAttempts || task.snoozeReason ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
 }
 
 function taskCommands({ id, task, state, haltsKey, failedAt, unreadable }, hasCheckpoint = false) {

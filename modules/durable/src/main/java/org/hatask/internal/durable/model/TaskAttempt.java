@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedAt the time of the claim
  * @param endedAt when the attempt finished; null until then
  * @param end the outcome; null while the attempt runs
- * @param error the error message, or null
+ * @param error the error message, the reason of a snooze, or null
  * @param onNodeLoss what happens to the task if the node is lost, as declared on the node of this attempt. The value is
  *     stored, because the node that handles the loss may run another version of the application
  * @param excused whether the loss of this attempt does not count as a node death (see {@link TaskFailure.Kind#POISON}),
@@ -45,7 +45,9 @@ public record TaskAttempt(
         SUCCEEDED,
         /** The method threw. */
         FAILED,
-        /** The attempt exceeded the task's timeout. */
+        /** The method asked to start again later. */
+SNOOZED,
+/** The attempt exceeded the task's timeout. */
         TIMED_OUT,
         /** HA Task stopped the attempt for a shutdown, a planned change of the master or a lost lease. */
         INTERRUPTED,

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * {@link TaskStore}. The store itself makes the
  * transition {@link TaskRecord#claimedBy}.
  *
- * <p>A task waits as PENDING, or as RETRY_WAIT after a failed attempt. A claim starts an attempt and makes the task
+ * <p>A task waits as PENDING, or as RETRY_WAIT after a failed or snoozed attempt. A claim starts an attempt and makes the task
  * RUNNING. SUCCEEDED, FAILED and CANCELLED are final. A PARKED task waits for an operator. The <em>worker</em> is the node that has
  * claimed the task, and a <em>supervisor</em> is the {@code TaskSupervisor} of any node.
  */
@@ -33,7 +33,7 @@ public final class Transitions {
             TaskAttempt last = draft.attempts.isEmpty() ? null : draft.attempts.get(draft.attempts.size() - 1);
             boolean isRetry = last != null
                     && (last.number() > task.attemptsBefore()
-                            ? task.failures() > 0 && !last.wasInterruptedOrLost()
+                            ? !last.wasInterruptedOrLost()
                             : task.expiresAt() != null);
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
             draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
@@ -49,6 +49,16 @@ public final class Transitions {
             draft.endClaim(TaskState.SUCCEEDED, now);
         });
     }
+
+    /** Records a snooze: RUNNING → RETRY_WAIT, or CANCELLED if cancellation was requested. Called by the worker. */
+public static TaskRecord snooze(TaskRecord task, Instant now, Duration delay, String reason) {
+requireState(task, TaskState.RUNNING);
+return task.edit(draft -> {
+draft.finishAttempt(now, TaskAttempt.End.SNOOZED, reason);
+draft.failure = null;
+if (task.cancelRequested()) { draft.endClaim(TaskState.CANCELLED, now); } else { draft.endClaim(TaskState.RETRY_WAIT, now.plus(delay)); }
+});
+}
 
     /**
      * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED, or CANCELLED if cancellation was requested. Called by the worker.

@@ -142,7 +142,10 @@ record CoordinatedSchedule(
         int declared = definition.retry().maxAttempts();
         if (outcome instanceof Outcome.Succeeded) {
             return finish(definition, null, now);
-        } else if (outcome instanceof Outcome.Refused) {
+        } else if (outcome instanceof Outcome.Snoozed snoozed) {
+Instant dueAt = now.plus(snoozed.delay());
+return withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), dueAt));
+} else if (outcome instanceof Outcome.Refused) {
             return withRun(new OpenRun(
                     null,
                     open.startedAt(),

@@ -240,10 +240,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private void logIfFailed(TaskDefinition task, CoordinatedSchedule before, CoordinatedSchedule after) {
         OwnAttempt own = attempts.get(task);
-        Throwable thrown =
-                own != null && own.outcome().isDone() && own.outcome().join() instanceof Outcome.Failed failed
-                        ? failed.error()
-                        : null;
+        Outcome outcome = own != null && own.outcome().isDone() ? own.outcome().join() : null;
+Throwable thrown = outcome instanceof Outcome.Failed failed ? failed.error() : null;
         Instant planned = Objects.requireNonNull(before.timetable()).next();
         if (after.failure() != null && !after.failure().equals(before.failure())) {
             log.error(
@@ -252,7 +250,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                     planned,
                     after.failure().error(),
                     thrown);
-        } else if (after.run() != null) {
+        } else if (after.run() != null && !(outcome instanceof Outcome.Snoozed)) {
             log.warn(
                     "The run of task {}, planned for {}, has not finished and continues at {}",
                     task,
