@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.stereotype.Component;
 
-/** Tests a node that has free slots for durable tasks but no free threads. */
+/** Tests a node that has free slots for durable tasks but too many threads that have ignored their timeout. */
 @HaClusterTest(
         nodes = 1,
         classes = {EngineAlone.Application.class, DurablePlacesTest.Desk.class},
@@ -55,8 +55,8 @@ class DurablePlacesTest {
 
         String first = tasks.submit("desk.deaf", "first").id();
         await().until(() -> RAN.contains("first"));
-        String second = tasks.submit("desk.deaf", "second").id();
         await().until(() -> tasks.find(first).orElseThrow().state() == TaskState.FAILED);
+String second = tasks.submit("desk.deaf", "second").id();
 
         // Wait for longer than the timeout that the second task would have if started.
         await().during(Duration.ofMillis(2500))

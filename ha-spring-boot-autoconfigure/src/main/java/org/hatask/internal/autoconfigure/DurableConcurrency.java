@@ -43,16 +43,9 @@ final class DurableConcurrency {
         // All names together get twice the slots of one name, so two fifths leave a fifth of the pool free.
         int slotsThatFitPool = pool == null ? threads : Math.max(1, pool.size() * 2 / 5);
         int concurrency = configured != null ? configured : Math.min(threads, slotsThatFitPool);
-        int maxRunningTasks = Math.min(concurrency, threads) * Math.min(taskNames, 2);
+        int maxRunningTasks = concurrency * Math.min(taskNames, 2);
 
-        if (concurrency > threads) {
-            log.warn(
-                    "ha.durable.concurrency is {}, but ha.executor.threads is {}. For each task name, at most {} durable tasks run at a time."
-                            + " Raise ha.executor.threads or lower ha.durable.concurrency",
-                    concurrency,
-                    threads,
-                    threads);
-        }
+        
         if (pool != null && pool.known() && maxRunningTasks >= pool.size()) {
             log.warn(
                     "Up to {} durable tasks run at a time on this node (ha.durable.concurrency is {}), but the connection pool has only {}"
@@ -64,7 +57,7 @@ final class DurableConcurrency {
         } else if (pool != null && configured == null && concurrency < threads) {
             log.info(
                     "For each task name, this node runs up to {} durable tasks at a time, to leave free connections "
-                            + "in the application's database connection pool ({}). To run more, set ha.durable.concurrency",
+                            + "in the application's database connection pool ({}). To run more of a task that holds no connection, set @HaTask(slots)",
                     concurrency,
                     pool.known() ? pool.size() + " connections" : "its size is unknown");
         }

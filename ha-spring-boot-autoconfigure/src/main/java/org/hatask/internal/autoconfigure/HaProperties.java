@@ -647,7 +647,7 @@ public record HaProperties(
      * @param lease how long a node keeps its claimed tasks without renewing its lease in the task store. A node that
      *     drops out of the cluster loses its tasks earlier
      * @param concurrency maximum number of durable tasks of one name that a node executes at the same time. Several
-     *     names share up to twice as many slots. Limited by ha.executor.threads. Defaults to two fifths of the
+     *     names share up to twice as many slots. A task may declare its own slots. Defaults to two fifths of the
      *     connection pool (4 with a pool of 10), or to ha.executor.threads if there is no pool
      * @param pollInterval how often a node polls the store for due tasks
      * @param retention how long finished tasks are kept

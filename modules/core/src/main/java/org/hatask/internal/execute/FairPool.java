@@ -70,38 +70,23 @@ final class FairPool {
      * @throws RejectedExecutionException if the pool is closed
      */
     void execute(String task, Runnable body) {
-        execute(task, body, true);
-    }
-
-    /**
-     * Runs the job only if its task has a free slot now.
-     *
-     * @return false if the job would have to wait
-     */
-    boolean executeNow(String task, Runnable body) {
-        return execute(task, body, false);
-    }
-
-    private boolean execute(String task, Runnable body, boolean mayWait) {
+        
         synchronized (queuesByTask) {
             if (closed) {
                 throw new RejectedExecutionException("The pool is closed");
             }
-            if (!mayWait && freeSlots(task) <= 0) {
-                return false;
-            }
+            
             queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
             waitingCount++;
             PoolJob ownJob = currentJob.get();
             // If the current thread has released its slot early, its job is about to return, so that thread can take
             // the new job.
             if (isWakingThread || ownJob != null && ownJob.slotReleased || !slots.hasAvailable(task)) {
-                return true; // A waking thread, or the next thread to finish, will take the job.
+                return; // A waking thread, or the next thread to finish, will take the job.
             }
             isWakingThread = true;
         }
         wake();
-        return true;
     }
 
     /** Removes the job from the queue, unless the job has already started. */
@@ -137,13 +122,7 @@ final class FairPool {
         }
     }
 
-    /** Returns how many more jobs of the task would start immediately. */
-    int freeSlots(String task) {
-        synchronized (queuesByTask) {
-            Deque<Runnable> queue = queuesByTask.get(task);
-            return slots.available(task) - (queue == null ? 0 : queue.size());
-        }
-    }
+    
 
     private void wake() {
         try {

@@ -95,11 +95,12 @@ public record TaskDefinition(
      * @param timeout the maximum duration of one attempt, or {@link #NO_LIMIT}
      * @param slowAfter the duration after which an attempt appears in the status, or {@link #NO_LIMIT}
      * @param concurrency how many runs a node executes at once; null if the method sets no limit
+     * @param slots the slots that belong to this task alone; 0 if the task uses the shared slots
      */
     public record RunLimits(
-            Duration timeout, Duration slowAfter, @Nullable NodeConcurrency concurrency) {
+            Duration timeout, Duration slowAfter, @Nullable NodeConcurrency concurrency, int slots) {
 
-        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT, null);
+        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT, null, 0);
     }
 
     public TaskDefinition {

@@ -58,7 +58,9 @@ public final class TaskDefinitionFactory {
     /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
     private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
 
-    /** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
+    private static final int MAX_SLOTS = 100_000;
+
+/** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
     private static final List<String> CONTAINER_CALLBACKS = List.of(
             "jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy",
@@ -276,7 +278,7 @@ public final class TaskDefinitionFactory {
                     new TaskDefinition.RunLimits(
                             or(ownTimeout, TaskDefinition.NO_LIMIT),
                             or(ownSlowAfter, TaskDefinition.NO_LIMIT),
-                            NodeConcurrency.find(beanName, beanClass, method, placeholders)),
+                            NodeConcurrency.find(beanName, beanClass, method, placeholders), slots(delivery)),
                     offRole,
                     delivery,
                     group.isEmpty()
@@ -294,7 +296,15 @@ public final class TaskDefinitionFactory {
             return definition;
         }
 
-        /** A durable function without a result returns as soon as its task is stored, as a void method does. */
+        private int slots(Delivery delivery) {
+int slots = or(override.slots(), annotation.slots());
+check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
+boolean isStored = delivery == Delivery.DURABLE || !schedules.isEmpty();
+check("slots", slots, slots == 0 || isStored, "0 unless the task is durable or scheduled");
+return slots;
+}
+
+/** A durable function without a result returns as soon as its task is stored, as a void method does. */
         private boolean suspendsForResult(Delivery delivery, Type result) {
             return KotlinFunctions.isSuspending(method) && (delivery != Delivery.DURABLE || result != void.class);
         }

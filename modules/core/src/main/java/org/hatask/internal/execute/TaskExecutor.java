@@ -162,8 +162,7 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /**
-     * Runs a remote or durable attempt. A durable attempt is refused rather than queued, because its timeout would be
-     * running while other nodes may be idle.
+     * Runs a remote or durable attempt. A durable attempt starts at once, because its worker has assigned a slot.
      *
      * @param journal stores the progress and checkpoints; null if the task is not durable
      */
@@ -299,21 +298,19 @@ public final class TaskExecutor implements AutoCloseable {
                 finishWithoutRunning(runningAttempt, notStarted(runningAttempt));
             }
         });
-        boolean accepted = true;
+        
         try {
             if (pool == null) {
                 threads.start(body);
             } else if (runningAttempt.isDurable()) {
-                // The next durable attempt starts as soon as this outcome is published, and must find the slot free.
+                // The next durable attempt starts as soon as this outcome is published, and can reuse this thread.
                 runningAttempt.releaseSlotWith(() -> pool.releaseSlotEarly(body));
-                accepted = pool.executeNow(task, body);
+                pool.execute(task, body);
             } else {
                 pool.execute(task, body);
             }
         } catch (RejectedExecutionException e) {
-            accepted = false;
-        }
-        if (!accepted) {
+            
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
         }
     }
@@ -501,10 +498,7 @@ public final class TaskExecutor implements AutoCloseable {
         return callerContext;
     }
 
-    /** Returns how many more durable attempts of the task would start at once. */
-    public int freeSlots(String task) {
-        return threads.pool(TaskThreads.PoolKind.DURABLE, 0).freeSlots(task);
-    }
+    
 
     /** Returns the outcome of an attempt that was stopped before its method was called. */
     private static Outcome notStarted(RunningAttempt runningAttempt) {

@@ -32,6 +32,8 @@ import org.jspecify.annotations.Nullable;
  * @param limit concurrency, rate and order in the whole cluster. By default, there is no limit
  * @param then name of the task that runs after this task and its children. By default, the task forms no batch
  * @param onFailure name of the task that runs after a final failure. Defaults to ha.durable.on-failure
+ * @param slots how many stored tasks of this name a node runs at a time. The annotation's default, 0, uses the shared
+ *     slots of ha.durable.concurrency
  */
 public record TaskOverride(
         @Nullable Role role,
@@ -49,11 +51,11 @@ public record TaskOverride(
         @Nullable Integer priority,
         @Nullable LimitProperties limit,
         @Nullable String then,
-        @Nullable String onFailure) {
+        @Nullable String onFailure, @Nullable Integer slots) {
 
     /** Overrides nothing. */
     static final TaskOverride NONE = new TaskOverride(
-            null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+            null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
 
     /**
      * The configured attributes of {@link org.hatask.Limit}. A null component is not configured.

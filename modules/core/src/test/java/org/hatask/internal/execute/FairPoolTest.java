@@ -70,40 +70,24 @@ class FairPoolTest {
     }
 
     @Test
-    void workThatMustNotWaitIsRefusedInsteadOfQueued() {
-        assertThat(pool.freeSlots("a")).isEqualTo(2);
-        assertThat(pool.executeNow("a", this::hold)).isTrue();
-        assertThat(pool.executeNow("a", this::hold)).isTrue();
-
-        assertThat(pool.executeNow("a", () -> done.add("a"))).isFalse();
-        assertThat(pool.freeSlots("a")).isZero();
-        assertThat(pool.executeNow("b", () -> done.add("b"))).isTrue();
-        await().atMost(LONG).until(() -> done.equals(List.of("b")));
-
-        leave.countDown();
-        await().atMost(LONG).until(() -> pool.executeNow("a", () -> done.add("a")));
-    }
-
-    @Test
     void releasingASlotEarlyAdmitsAnotherJobOfTheTask() {
-        pool.execute("a", this::hold);
-        Runnable leaving = new Runnable() {
-            @Override
-            public void run() {
-                done.add("before " + pool.executeNow("a", () -> done.add("ran too early")));
-                pool.releaseSlotEarly(() -> {}); // Not the current job, so no slot is released.
-                done.add("others " + pool.executeNow("a", () -> done.add("ran too early")));
-                pool.releaseSlotEarly(this);
-                pool.releaseSlotEarly(this);
-                done.add("next " + pool.executeNow("a", () -> done.add("ran")));
-                done.add("more " + pool.executeNow("a", () -> done.add("ran, too")));
-            }
-        };
-        pool.execute("a", leaving);
+pool.execute("a", this::hold);
+pool.execute("a", new Runnable() {
+@Override
+public void run() {
+pool.releaseSlotEarly(this);
+pool.releaseSlotEarly(this);
+done.add("released");
+hold();
+}
+});
+await().atMost(LONG).until(() -> done.contains("released"));
 
-        await().atMost(LONG).until(() -> done.size() == 5);
-        assertThat(done).containsExactly("before false", "others false", "next true", "more false", "ran");
-        await().atMost(LONG).until(() -> pool.freeSlots("a") == 1);
+pool.execute("a", this::hold);
+await().atMost(LONG).until(() -> pool.waiting() == 0);
+pool.execute("a", this::hold);
+
+assertThat(pool.waiting()).isOne();
     }
 
     @Test
@@ -211,7 +195,7 @@ class FairPoolTest {
         }
         failing.execute("a", () -> done.add("after"));
 
-        await().atMost(LONG).until(() -> done.contains("after") && failing.freeSlots("a") == 1);
+        await().atMost(LONG).until(() -> done.contains("after") );
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.hatask.Delivery.DURABLE;
@@ -53,7 +54,17 @@ class FlowDeclarationTest {
         public void run() {}
     }
 
-    @Test
+    static class DirectWithSlots {
+@HaTask(slots = 5)
+public void run() {}
+}
+
+@Test
+void aDirectTaskCannotHaveSlots() {
+assertThatThrownBy(() -> registry(Map.of(), DirectWithSlots.class)).hasMessageContaining("has slots = 5");
+}
+
+@Test
     void tasksWithOneLimitNameShareItsValues() {
         assertThat(registry(Map.of(), Export.class, NameOnly.class).limits())
                 .containsExactly(new TaskLimit(

@@ -57,7 +57,7 @@ class FollowUpCheckTest {
                     task,
                     new TaskOverride(
                             null, null, null, null, null, null, null, null, null, null, null, null, null, null, then,
-                            onFailure));
+                            onFailure, null));
         }
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${close}", "close"),

@@ -129,7 +129,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
-                null);
+                null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
                 Tasks.DEFAULTS,
@@ -528,7 +528,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
-                null);
+                null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
 
@@ -774,7 +774,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void configurationGivesTheTasksOfAGroupBackToTheClustersMaster() {
         TaskOverride withoutGroup = new TaskOverride(
-                null, "", null, null, null, null, null, null, null, null, null, null, null, null, null, null);
+                null, "", null, null, null, null, null, null, null, null, null, null, null, null, null, null, null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text,
                 Tasks.DEFAULTS,

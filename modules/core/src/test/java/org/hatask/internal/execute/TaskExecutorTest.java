@@ -239,13 +239,7 @@ class TaskExecutorTest {
         await().until(() -> executor.inFlight() == 0);
     }
 
-    @Test
-    void directCallsLeaveDurableAttemptsTheirThreads() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"});
-        desk.entered.await();
-
-        assertThat(executor.freeSlots("bean.hold")).isOne();
-    }
+    
 
     @Test
     void anAttemptFindsNoHolderThatAnEarlierOneFilledOnItsThread() {
@@ -523,18 +517,15 @@ class TaskExecutorTest {
     @Test
     void anAttemptOfADurableTaskDoesNotWaitHereWhileItsTimeGoesBy() throws InterruptedException {
         Journal journal = Mockito.mock(Journal.class);
-        CompletableFuture<Outcome> first = executor.submit(attempt("hold"), () -> new Object[] {"a"}, journal);
-        desk.entered.await();
-        assertThat(executor.freeSlots("bean.hold")).isZero();
+        executor.submit(attempt("hold"), () -> new Object[] {"direct"});
+desk.entered.await();
+CountDownLatch started = new CountDownLatch(3);
 
-        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"b"}, journal), Refusal.BUSY);
+for (int i = 0; i < 3; i++) {
+executor.submit(attempt("hold"), () -> { started.countDown(); return new Object[] {"durable"}; }, journal);
+}
 
-        desk.leave.countDown();
-        assertThat(first).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
-        await().atMost(LONG).until(() -> executor.freeSlots("bean.hold") == 1);
-        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}, journal))
-                .succeedsWithin(LONG)
-                .isEqualTo(new Outcome.Succeeded("c"));
+await().atMost(LONG).until(() -> started.getCount() == 0);
     }
 
     @Test

@@ -61,10 +61,5 @@ class DurableConcurrencyTest {
                 .isEqualTo(warns);
     }
 
-    @Test
-    void aValueAboveTheNumberOfThreadsGivesAWarning(CapturedOutput output) {
-        new ApplicationContextRunner().run(context -> DurableConcurrency.choose(20, THREADS, 1, context));
-
-        assertThat(output).contains("ha.durable.concurrency is 20, but ha.executor.threads is 16");
-    }
+    
 }

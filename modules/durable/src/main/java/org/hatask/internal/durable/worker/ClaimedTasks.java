@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClaimedTasks {
 
-    /** How many tasks may be finishing for each slot. A store that writes outcomes slowly thereby also slows down the starts. */
+    /** How many tasks may be finishing for each shared slot. A store that writes outcomes slowly thereby also slows down the starts. */
     private static final int MAX_FINISHING_PER_SLOT = 4;
 
     /** How many tasks may be prefetched for each slot. */
@@ -58,10 +58,17 @@ final class ClaimedTasks {
     private final int concurrency;
     private final Predicate<String> mayUseExtraSlot;
     private final Function<String, @Nullable NodeConcurrency> limits;
-    private final TaskExecutor executor;
+    
+private final int maxFinishing;
     private final Predicate<String> awaitsResult;
-    private final FairShares slots;
+    private final FairShares sharedSlots;
+private final Map<String, FairShares> slotsByName = new HashMap<>();
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
+
+/** Two subsets by state, so that a start need not scan thousands of running tasks. */
+private final Set<ClaimedTask> waiting = new LinkedHashSet<>();
+
+private final Set<ClaimedTask> finishing = new HashSet<>();
 
     /**
      * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
@@ -76,20 +83,22 @@ final class ClaimedTasks {
 
     /**
      * @param concurrency how many slots one task name gets while no other name has any
+     * @param ownSlots the number of slots for each name that does not use the shared slots
      * @param awaitsResult whether the task with this id waits for the result of another durable task
      */
     ClaimedTasks(
             int concurrency,
             Predicate<String> mayUseExtraSlot,
             Function<String, @Nullable NodeConcurrency> limits,
-            TaskExecutor executor,
+            Map<String, Integer> ownSlots,
             Predicate<String> awaitsResult) {
         this.awaitsResult = awaitsResult;
         this.limits = limits;
-        this.mayUseExtraSlot = mayUseExtraSlot;
+        this.mayUseExtraSlot = mayUseExtraSlot.and(name -> !ownSlots.containsKey(name));
         this.concurrency = concurrency;
-        this.executor = executor;
-        this.slots = new FairShares(concurrency);
+        ownSlots.forEach((name, count) -> slotsByName.put(name, new FairShares(count)));
+this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().stream().mapToInt(Integer::intValue).sum();
+        this.sharedSlots = new FairShares(concurrency);
     }
 
     /** Tracks the tasks of one claim. Returns those that must not start; they are FINISHING, and the caller must release them. */
@@ -102,7 +111,7 @@ final class ClaimedTasks {
             if (closed || !mayRunBesideOthers(claimed)) {
                 finish(claimed);
                 refused.add(claimed);
-            }
+            } else { waiting.add(claimed); }
             tasks.add(claimed);
         }
         return refused;
@@ -137,11 +146,9 @@ final class ClaimedTasks {
             return null;
         }
         Set<String> namesWithoutSlot = new HashSet<>();
-        ClaimedTask best = null;
-        for (ClaimedTask claimed : tasks) {
+        ClaimedTask best = null; for (ClaimedTask claimed : waiting) {
             String name = claimed.task().name();
-            if (claimed.state() == ClaimState.WAITING
-                    && (best == null || claimed.rank() > best.rank())
+            if ((best == null || claimed.rank() > best.rank())
                     && !namesWithoutSlot.contains(name)
                     && mayRunBesideOthers(claimed)) {
                 if (startableCount(name) > 0) {
@@ -152,8 +159,8 @@ final class ClaimedTasks {
             }
         }
         if (best != null) {
-            best.moveTo(ClaimState.STARTING);
-            slots.forceAcquire(best.task().name());
+            best.moveTo(ClaimState.STARTING); waiting.remove(best);
+            slotsOf(best.task().name()).forceAcquire(best.task().name());
         }
         return best;
     }
@@ -178,9 +185,9 @@ final class ClaimedTasks {
     /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the final change. */
     synchronized void finish(ClaimedTask claimed) {
         boolean hadSlot = claimed.state().hasSlot();
-        claimed.moveTo(ClaimState.FINISHING);
+        claimed.moveTo(ClaimState.FINISHING); waiting.remove(claimed); finishing.add(claimed);
         if (hadSlot) {
-            slots.release(claimed.task().name());
+            slotsOf(claimed.task().name()).release(claimed.task().name());
             lastFinished.add(claimed);
             if (lastFinished.size() > MAX_PREFETCH_PER_SLOT * concurrency) {
                 lastFinished.remove();
@@ -190,9 +197,7 @@ final class ClaimedTasks {
 
     /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
     synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> filter) {
-        List<ClaimedTask> found = tasks.stream()
-                .filter(claimed -> claimed.state() == ClaimState.WAITING && filter.test(claimed))
-                .toList();
+        List<ClaimedTask> found = waiting.stream().filter(filter).toList();
         found.forEach(this::finish);
         return found;
     }
@@ -200,7 +205,7 @@ final class ClaimedTasks {
     /** Stops tracking a task after the write of its final change has succeeded or failed. */
     synchronized void remove(ClaimedTask claimed, boolean written) {
         claimed.moveTo(ClaimState.DONE);
-        tasks.remove(claimed);
+        tasks.remove(claimed); finishing.remove(claimed);
         if (claimed.attempt() != null) {
             starts.add(new Start(claimed.record().id(), claimed.record().startedAt()));
             if (starts.size() > STARTS_KEPT) {
@@ -251,19 +256,19 @@ final class ClaimedTasks {
     synchronized Map<String, Integer> capacity(Collection<String> names) {
         Map<String, Integer> free = new HashMap<>();
         if (!closed) {
-            names.forEach(name -> free.put(name, startableCount(name) - count(name, ClaimState.WAITING)));
+            names.forEach(name -> free.put(name, startableCount(name) - waitingCount(name)));
         }
         return free;
     }
 
     /** Returns how many more tasks may be finishing before starts and claims pause. */
     synchronized int finishingCapacity() {
-        return MAX_FINISHING_PER_SLOT * concurrency - count(null, ClaimState.FINISHING);
+        return maxFinishing - finishing.size();
     }
 
     /** Returns whether so few tasks of this name wait that the poller should claim more. */
     synchronized boolean needsMore(String name) {
-        return count(name, ClaimState.WAITING) <= concurrency / 2 && finishingCapacity() > 0;
+        return waitingCount(name) <= concurrency / 2 && finishingCapacity() > 0;
     }
 
     /**
@@ -284,36 +289,29 @@ final class ClaimedTasks {
         lastFinished.removeIf(claimed -> claimed.age(nowNanos).compareTo(PREFETCH_WINDOW) > 0);
     }
 
-    /** Returns for how many more tasks of this name there is both a slot and a thread. */
+    /** Returns for how many more tasks of this name there is a slot. */
     private int startableCount(String name) {
-        int free = slots.available(name);
+        int free = slotsOf(name).available(name);
         // One of these tasks may always start, even if long durable tasks hold all slots.
         boolean hasExtraSlot = free <= 0
                 && mayUseExtraSlot.test(name)
                 && tasks.stream()
                         .noneMatch(claimed -> claimed.state().hasSlot()
                                 && mayUseExtraSlot.test(claimed.task().name()));
-        int startable = Math.min(hasExtraSlot ? 1 : free, executor.freeSlots(name) - count(name, ClaimState.STARTING));
+        int startable = hasExtraSlot ? 1 : free;
         NodeConcurrency limit = limits.apply(name);
         return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));
     }
 
-    private int slotsUnder(NodeConcurrency limit) {
+    private FairShares slotsOf(String name) { return slotsByName.getOrDefault(name, sharedSlots); }
+
+private int slotsUnder(NodeConcurrency limit) {
         return (int) tasks.stream()
                 .filter(claimed -> claimed.state().hasSlot()
                         && limit.equals(claimed.task().runLimits().concurrency()))
                 .count();
     }
 
-    /** Counts the tasks in this state that have this name, or any name if {@code name} is null. */
-    private int count(@Nullable String name, ClaimState state) {
-        int count = 0;
-        for (ClaimedTask claimed : tasks) {
-            if (claimed.state() == state
-                    && (name == null || name.equals(claimed.task().name()))) {
-                count++;
-            }
-        }
-        return count;
+    private int waitingCount(String name) { return (int) waiting.stream().filter(claimed -> claimed.task().name().equals(name)).count();
     }
 }

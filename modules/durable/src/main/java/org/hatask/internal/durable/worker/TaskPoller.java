@@ -121,9 +121,14 @@ final class TaskPoller {
         Set<String> paused = pacer.startRound();
         omit(executable.keySet(), paused, effective).forEach(onExhausted);
         // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
-        // The first claim therefore includes only the names with the most capacity. The operator | runs both claims.
-        boolean moreMayBeDue = claim(worker, executable, effective, true, onExhausted)
-                | claim(worker, executable, effective, false, onExhausted);
+        // The names with the most capacity therefore go first, and drop out if they have no further task.
+boolean moreMayBeDue;
+int namesBefore;
+do {
+namesBefore = executable.size();
+moreMayBeDue = claim(worker, executable, effective, true, onExhausted);
+} while (!moreMayBeDue && executable.size() < namesBefore);
+moreMayBeDue |= claim(worker, executable, effective, false, onExhausted);
         pacer.finishRound();
         return moreMayBeDue;
     }
@@ -173,7 +178,7 @@ final class TaskPoller {
         effective.forEach(limit -> equalize(capacity, limit));
         int minCapacity = Collections.min(capacity.values());
         int maxCapacity = Collections.max(capacity.values());
-        // All names have the same capacity, so the second claim covers them.
+        // All names have the same capacity, so the last claim covers them.
         if (onlyLargest && minCapacity == maxCapacity) {
             return false;
         }
@@ -208,10 +213,11 @@ final class TaskPoller {
                 .toList();
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
-        if (records.size() < atMost) {
-            wanted.keySet().forEach(onExhausted);
-        }
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
+if (records.size() < atMost) {
+wanted.keySet().forEach(onExhausted);
+omit(executable.keySet(), wanted.keySet(), effective);
+}
         omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
         expectStarts(records, effective);
         return records.size() == atMost;

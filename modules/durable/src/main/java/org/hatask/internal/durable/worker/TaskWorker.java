@@ -124,8 +124,7 @@ public final class TaskWorker {
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
                 mayUseExtraSlot,
-                dependencies.registry().get()::concurrency,
-                dependencies.executor(),
+                dependencies.registry().get()::concurrency, registry.ownSlots(),
                 awaitsResult);
         runner = new AttemptRunner(
                 store,
@@ -303,7 +302,7 @@ public final class TaskWorker {
             poller.onPrefetchReleased();
             overdueTasks.forEach(runner::release);
         }
-        runner.startWaitingTasks(); // The executor does not report threads that direct calls have freed.
+        runner.startWaitingTasks(); // A suspect may start once another suspect awaits a result.
         runner.writeProgress();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import java.util.Map;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -17,22 +18,33 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClaimedTasksTest {
 
-    private final TaskExecutor executor = mock();
+    
     private final TaskDefinition mail = mock();
-    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, executor, id -> false);
+    private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, Map.of(), id -> false);
     private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
     private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
 
     @BeforeEach
     void claimTwoTasksForOneSlot() {
         when(mail.name()).thenReturn("mail");
-        when(executor.freeSlots("mail")).thenReturn(10);
+        
         tasks.add(List.of(first));
         tasks.add(List.of(second));
         assertThat(tasks.assignSlot()).isSameAs(first);
     }
 
     @Test
+void ownSlotsAreExactAndLeaveTheSharedSlotsFree() {
+ClaimedTasks node = new ClaimedTasks(4, name -> true, name -> null, Map.of("mail", 20), id -> false);
+for (int i = 0; i < 20; i++) {
+node.add(List.of(new ClaimedTask("w.1", mail, mock(), 0, 0, List.of())));
+assertThat(node.assignSlot()).isNotNull();
+}
+
+assertThat(node.capacity(List.of("mail", "report"))).isEqualTo(Map.of("mail", 0, "report", 4));
+}
+
+@Test
     void aSlotIsFreeBeforeTheLastChangeIsWritten() {
         assertThat(tasks.assignSlot()).isNull();
 
@@ -75,7 +87,7 @@ class ClaimedTasksTest {
     @ParameterizedTest
     @CsvSource({"2, 2", "2, 1", "1, 2"})
     void aSuspectStartsOnlyAfterTheReleaseOfAConflictingSuspectIsWritten(int deaths, int otherDeaths) {
-        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, executor, id -> false);
+        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, Map.of(), id -> false);
         ClaimedTask kept = afterDeaths(deaths);
         ClaimedTask other = afterDeaths(otherDeaths);
 
@@ -90,7 +102,7 @@ class ClaimedTasksTest {
     @ParameterizedTest
     @CsvSource({"1, 1, false", "2, 0, false", "0, 2, false", "2, 2, true"})
     void otherTasksRunTogether(int deaths, int otherDeaths, boolean awaitsResult) {
-        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, executor, id -> awaitsResult);
+        ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, Map.of(), id -> awaitsResult);
 
         for (ClaimedTask claimed : List.of(afterDeaths(deaths), afterDeaths(otherDeaths))) {
             assertThat(node.add(List.of(claimed))).isEmpty();
