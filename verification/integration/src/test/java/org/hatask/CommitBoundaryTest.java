@@ -139,10 +139,12 @@ abstract class CommitBoundaryTest {
                     crash();
                 }),
                 new Case("a snooze", "plain", SUCCEEDED, "a", () -> {
-write("a");
-if (first.getAndSet(false)) { throw new SnoozeException(Duration.ZERO); }
-}),
-new Case("a checked exception", "twice", FAILED, "a a", () -> {
+                    write("a");
+                    if (first.getAndSet(false)) {
+                        throw new SnoozeException(Duration.ZERO);
+                    }
+                }),
+                new Case("a checked exception", "twice", FAILED, "a a", () -> {
                     write("a");
                     throw new IOException();
                 }),

@@ -56,7 +56,7 @@ class DurablePlacesTest {
         String first = tasks.submit("desk.deaf", "first").id();
         await().until(() -> RAN.contains("first"));
         await().until(() -> tasks.find(first).orElseThrow().state() == TaskState.FAILED);
-String second = tasks.submit("desk.deaf", "second").id();
+        String second = tasks.submit("desk.deaf", "second").id();
 
         // Wait for longer than the timeout that the second task would have if started.
         await().during(Duration.ofMillis(2500))

@@ -1,99 +1,79 @@
 package org.hatask;
 
-import java.io.UncheckedIOException;
-import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
-import java.util.stream.IntStream;
-import javax.sql.DataSource;
-import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.model.TaskAttempt;
-import org.hatask.internal.durable.model.TaskFailure;
-import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.support.Proof;
-import org.hatask.test.HaClusterTest;
-import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaTestNode;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
-import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.scheduling.annotation.Scheduled;
-import org.springframework.stereotype.Component;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.context.ApplicationContext;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.stereotype.Component;
+
 /** Shows how many durable tasks one node runs at a time. */
 @HaClusterTest(classes = SlotsTest.Application.class, nodes = 0)
-
 @TasksInH2
 class SlotsTest {
 
-private static final Duration LONG = Duration.ofSeconds(60);
+    private static final Duration LONG = Duration.ofSeconds(60);
 
-@Configuration(proxyBeanMethods = false)
-@EngineAlone
-@Import(Api.class)
-static class Application {}
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @Import(Api.class)
+    static class Application {}
 
-@Component("api")
-static class Api {
+    @Component("api")
+    static class Api {
 
-private final Semaphore responses = new Semaphore(0);
+        private final Semaphore responses = new Semaphore(0);
 
-@HaTask(delivery = Delivery.DURABLE, slots = 50)
-public void own() throws InterruptedException { responses.acquire(); }
+        @HaTask(delivery = Delivery.DURABLE, slots = 50)
+        public void own() throws InterruptedException {
+            responses.acquire();
+        }
 
-@HaTask(delivery = Delivery.DURABLE)
-public void shared() throws InterruptedException { responses.acquire(); }
+        @HaTask(delivery = Delivery.DURABLE)
+        public void shared() throws InterruptedException {
+            responses.acquire();
+        }
 
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<Integer> countRequests() {
+            return CompletableFuture.completedFuture(responses.getQueueLength());
+        }
 
+        @HaTask
+        public int requests() {
+            return responses.getQueueLength();
+        }
 
-@HaTask(delivery = Delivery.DURABLE)
-public CompletableFuture<Integer> countRequests() { return CompletableFuture.completedFuture(responses.getQueueLength()); }
+        public void respond() {
+            responses.release(1000);
+        }
+    }
 
-@HaTask
-public int requests() { return responses.getQueueLength(); }
+    @ParameterizedTest
+    @CsvSource({
+        "api.own, ha.executor.threads=2, 50",
+        "api.own, ha.tasks.[api.own].slots=1, 1",
+        "api.shared, ha.durable.concurrency=100, 100"
+    })
+    void aNodeFillsTheSlotsAndStillRunsOtherTasks(String task, String property, int slots, HaTestCluster cluster) {
+        ApplicationContext node = cluster.add("n1", property).context();
+        HaTasks tasks = node.getBean(HaTasks.class);
+        Api api = node.getBean(Api.class);
 
-public void respond() { responses.release(1000); }
-}
+        tasks.submitAll(
+                IntStream.range(0, slots + 5).mapToObj(i -> tasks.prepare(task)).toList());
 
-@ParameterizedTest
-@CsvSource({"api.own, ha.executor.threads=2, 50", "api.own, ha.tasks.[api.own].slots=1, 1", "api.shared, ha.durable.concurrency=100, 100"})
-void aNodeFillsTheSlotsAndStillRunsOtherTasks(String task, String property, int slots, HaTestCluster cluster) {
-ApplicationContext node = cluster.add("n1", property).context();
-HaTasks tasks = node.getBean(HaTasks.class);
-Api api = node.getBean(Api.class);
-
-tasks.submitAll(IntStream.range(0, slots + 5).mapToObj(i -> tasks.prepare(task)).toList());
-
-await().atMost(LONG).until(() -> api.requests() >= slots);
-assertThat(api.countRequests()).succeedsWithin(LONG).isEqualTo(slots);
-api.respond();
-}
-
-
+        await().atMost(LONG).until(() -> api.requests() >= slots);
+        assertThat(api.countRequests()).succeedsWithin(LONG).isEqualTo(slots);
+        api.respond();
+    }
 }

@@ -1,52 +1,27 @@
 package org.hatask;
 
-import org.springframework.scheduling.annotation.EnableScheduling;
-import org.springframework.context.annotation.Profile;
-import java.io.UncheckedIOException;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
-import java.util.stream.IntStream;
-import javax.sql.DataSource;
-import org.hatask.internal.actuator.HaEndpoint;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.durable.model.TaskAttempt;
-import org.hatask.internal.durable.model.TaskFailure;
-import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
-import org.hatask.test.HaTestNode;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.context.event.ContextClosedEvent;
-import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.context.annotation.Profile;
+import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 /** Tasks that ask to start again later. Unless a task declares retries, a single failure would end it. */
 @HaClusterTest(classes = SnoozeTest.Application.class, nodes = 0)
@@ -54,132 +29,143 @@ import static org.awaitility.Awaitility.await;
 @TasksInH2
 class SnoozeTest {
 
-private static final Duration LONG = Duration.ofSeconds(30);
-private static final List<String> EVENTS = new CopyOnWriteArrayList<>();
-private static Api api;
-private static HaTasks tasks;
+    private static final Duration LONG = Duration.ofSeconds(30);
+    private static final List<String> EVENTS = new CopyOnWriteArrayList<>();
+    private static Api api;
+    private static HaTasks tasks;
 
-@Configuration(proxyBeanMethods = false)
-@EngineAlone
-@EnableScheduling
-@Import({Api.class, Nightly.class})
-static class Application {}
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Import({Api.class, Nightly.class})
+    static class Application {}
 
-@Component("nightly")
-@Profile("scheduled")
-static class Nightly {
+    @Component("nightly")
+    @Profile("scheduled")
+    static class Nightly {
 
-@Scheduled(fixedDelayString = "1d")
-@HaTask
-public void run() { Api.snoozeOnce("run"); }
-}
+        @Scheduled(fixedDelayString = "1d")
+        @HaTask
+        public void run() {
+            Api.snoozeOnce("run");
+        }
+    }
 
-@Component("api")
-@Profile("!scheduled")
-static class Api {
+    @Component("api")
+    @Profile("!scheduled")
+    static class Api {
 
-@HaTask(delivery = Delivery.DURABLE)
-public CompletableFuture<String> resume(String way) {
-TaskContext context = TaskContext.current();
-String checkpoint = context.checkpoint(String.class).orElse(null);
-if (checkpoint != null) { return CompletableFuture.completedFuture(checkpoint); }
-context.saveCheckpoint("page 2");
-SnoozeException snooze = new SnoozeException(Duration.ofSeconds(-1));
-return switch (way) {
-case "cause" -> throw new IllegalStateException(snooze);
-case "future" -> CompletableFuture.failedFuture(snooze);
-case "nested" -> api.direct();
-default -> throw snooze;
-};
-}
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<String> resume(String way) {
+            TaskContext context = TaskContext.current();
+            String checkpoint = context.checkpoint(String.class).orElse(null);
+            if (checkpoint != null) {
+                return CompletableFuture.completedFuture(checkpoint);
+            }
+            context.saveCheckpoint("page 2");
+            SnoozeException snooze = new SnoozeException(Duration.ofSeconds(-1));
+            return switch (way) {
+                case "cause" -> throw new IllegalStateException(snooze);
+                case "future" -> CompletableFuture.failedFuture(snooze);
+                case "nested" -> api.direct();
+                default -> throw snooze;
+            };
+        }
 
-@HaTask(retry = @Retry(maxAttempts = 3))
-public CompletableFuture<String> direct() {
-EVENTS.add("direct");
-throw new SnoozeException(Duration.ofMillis(1));
-}
+        @HaTask(retry = @Retry(maxAttempts = 3))
+        public CompletableFuture<String> direct() {
+            EVENTS.add("direct");
+            throw new SnoozeException(Duration.ofMillis(1));
+        }
 
-@HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true, concurrency = 1))
-public void ordered(@TaskKey String key, String event) {
-if (event.equals("snooze")) { throw new SnoozeException(Duration.ofSeconds(Long.MAX_VALUE)); }
-EVENTS.add(event);
-}
+        @HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true, concurrency = 1))
+        public void ordered(@TaskKey String key, String event) {
+            if (event.equals("snooze")) {
+                throw new SnoozeException(Duration.ofSeconds(Long.MAX_VALUE));
+            }
+            EVENTS.add(event);
+        }
 
-@HaTask(delivery = Delivery.DURABLE, then = "api.close")
-public void parent() {
-api.child();
-snoozeOnce("parent");
-}
+        @HaTask(delivery = Delivery.DURABLE, then = "api.close")
+        public void parent() {
+            api.child();
+            snoozeOnce("parent");
+        }
 
-@HaTask(delivery = Delivery.DURABLE)
-public void child() { snoozeOnce("child"); }
+        @HaTask(delivery = Delivery.DURABLE)
+        public void child() {
+            snoozeOnce("child");
+        }
 
-@HaTask(delivery = Delivery.DURABLE, onFailure = "api.handle")
-public void close() {
-snoozeOnce("then");
-throw new IllegalStateException("for the handler");
-}
+        @HaTask(delivery = Delivery.DURABLE, onFailure = "api.handle")
+        public void close() {
+            snoozeOnce("then");
+            throw new IllegalStateException("for the handler");
+        }
 
-@HaTask(delivery = Delivery.DURABLE)
-public void handle(FailedTask failed) { snoozeOnce("handler"); }
+        @HaTask(delivery = Delivery.DURABLE)
+        public void handle(FailedTask failed) {
+            snoozeOnce("handler");
+        }
 
+        private static void snoozeOnce(String event) {
+            if (TaskContext.current().attempt() == 1) {
+                throw new SnoozeException(Duration.ofMillis(10));
+            }
+            EVENTS.add(event);
+        }
+    }
 
+    private static void start(HaTestCluster cluster) {
+        EVENTS.clear();
+        ApplicationContext node = cluster.add("n1").context();
+        api = node.getBean(Api.class);
+        tasks = node.getBean(HaTasks.class);
+    }
 
-private static void snoozeOnce(String event) {
-if (TaskContext.current().attempt() == 1) { throw new SnoozeException(Duration.ofMillis(10)); }
-EVENTS.add(event);
-}
-}
+    @Test
+    void aSnoozedTaskContinuesFromItsCheckpoint(HaTestCluster cluster) {
+        start(cluster);
 
-private static void start(HaTestCluster cluster) {
-EVENTS.clear();
-ApplicationContext node = cluster.add("n1").context();
-api = node.getBean(Api.class);
-tasks = node.getBean(HaTasks.class);
-}
+        for (String way : List.of("thrown", "cause", "future", "nested")) {
+            assertThat(api.resume(way)).as(way).succeedsWithin(LONG).isEqualTo("page 2");
+        }
+        assertThat(EVENTS).as("the direct call is not retried").containsExactly("direct");
+        assertThat(api.direct()).failsWithin(LONG).withThrowableThat().withCauseInstanceOf(SnoozeException.class);
+    }
 
-@Test
-void aSnoozedTaskContinuesFromItsCheckpoint(HaTestCluster cluster) {
-start(cluster);
+    @Test
+    void aSnoozedTaskHoldsUpOnlyItsOwnKey(HaTestCluster cluster) {
+        start(cluster);
+        String id = tasks.submit("api.ordered", "a", "snooze").id();
+        await().atMost(LONG).until(() -> tasks.find(id).orElseThrow().state() == TaskState.RETRY_WAIT);
 
-for (String way : List.of("thrown", "cause", "future", "nested")) {
-assertThat(api.resume(way)).as(way).succeedsWithin(LONG).isEqualTo("page 2");
-}
-assertThat(EVENTS).as("the direct call is not retried").containsExactly("direct");
-assertThat(api.direct()).failsWithin(LONG).withThrowableThat().withCauseInstanceOf(SnoozeException.class);
-}
+        api.ordered("a", "same key");
+        api.ordered("b", "other key");
+        await().atMost(LONG).until(() -> !EVENTS.isEmpty());
+        assertThat(EVENTS).containsExactly("other key");
 
-@Test
-void aSnoozedTaskHoldsUpOnlyItsOwnKey(HaTestCluster cluster) {
-start(cluster);
-String id = tasks.submit("api.ordered", "a", "snooze").id();
-await().atMost(LONG).until(() -> tasks.find(id).orElseThrow().state() == TaskState.RETRY_WAIT);
+        tasks.cancel(id);
+        await().atMost(LONG).until(() -> EVENTS.contains("same key"));
+    }
 
-api.ordered("a", "same key");
-api.ordered("b", "other key");
-await().atMost(LONG).until(() -> !EVENTS.isEmpty());
-assertThat(EVENTS).containsExactly("other key");
+    @Test
+    void everyPartOfABatchAndAFailureHandlerCanSnooze(HaTestCluster cluster) {
+        start(cluster);
 
-tasks.cancel(id);
-await().atMost(LONG).until(() -> EVENTS.contains("same key"));
-}
+        api.parent();
 
-@Test
-void everyPartOfABatchAndAFailureHandlerCanSnooze(HaTestCluster cluster) {
-start(cluster);
+        await().atMost(LONG)
+                .untilAsserted(() -> assertThat(EVENTS).containsExactly("parent", "child", "then", "handler"));
+    }
 
-api.parent();
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc", "none"})
+    void aScheduledRunSnoozesWithoutAWarning(String store, HaTestCluster cluster, CapturedOutput output) {
+        EVENTS.clear();
+        cluster.add("n1", "spring.profiles.active=scheduled", "ha.task-store.type=" + store);
 
-await().atMost(LONG).untilAsserted(() -> assertThat(EVENTS).containsExactly("parent", "child", "then", "handler"));
-}
-
-@ParameterizedTest
-@ValueSource(strings = {"jdbc", "none"})
-void aScheduledRunSnoozesWithoutAWarning(String store, HaTestCluster cluster, CapturedOutput output) {
-EVENTS.clear();
-cluster.add("n1", "spring.profiles.active=scheduled", "ha.task-store.type=" + store);
-
-await().atMost(LONG).until(() -> EVENTS.contains("run"));
-assertThat(output).doesNotContain("SnoozeException", "has not finished");
-}
+        await().atMost(LONG).until(() -> EVENTS.contains("run"));
+        assertThat(output).doesNotContain("SnoozeException", "has not finished");
+    }
 }

@@ -45,7 +45,6 @@ final class DurableConcurrency {
         int concurrency = configured != null ? configured : Math.min(threads, slotsThatFitPool);
         int maxRunningTasks = concurrency * Math.min(taskNames, 2);
 
-        
         if (pool != null && pool.known() && maxRunningTasks >= pool.size()) {
             log.warn(
                     "Up to {} durable tasks run at a time on this node (ha.durable.concurrency is {}), but the connection pool has only {}"

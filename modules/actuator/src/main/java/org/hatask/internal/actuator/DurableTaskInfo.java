@@ -39,7 +39,8 @@ public record DurableTaskInfo(
         @Nullable String node,
         int attempts,
         int maxAttempts,
-        @Nullable String progress, @Nullable String snoozeReason,
+        @Nullable String progress,
+        @Nullable String snoozeReason,
         @Nullable String error,
         @Nullable String errorGroup) {
 
@@ -63,7 +64,8 @@ public record DurableTaskInfo(
                 task.view().node(),
                 task.attempt(),
                 task.maxAttempts(),
-                task.progress(), task.snoozeReason(),
+                task.progress(),
+                task.snoozeReason(),
                 task.failure() == null ? null : task.failure().message(),
                 task.failure() == null ? null : ErrorGroup.of(task.failure()).id());
     }

@@ -1,12 +1,12 @@
 package org.hatask.internal.dispatch;
 
-import org.hatask.SnoozeException;
 import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.RemoteTaskException;
+import org.hatask.SnoozeException;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
 import org.hatask.internal.text.Durations;
@@ -75,7 +75,8 @@ public final class RetryPolicy {
 
     /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */
     public boolean covers(Outcome.Failed failed) {
-        return !isRejection(failed) && !failed.isCausedBy(SnoozeException.class)
+        return !isRejection(failed)
+                && !failed.isCausedBy(SnoozeException.class)
                 && !matches(settings.noRetryFor(), failed)
                 && (settings.retryFor().isEmpty() || matches(settings.retryFor(), failed));
     }

@@ -70,12 +70,12 @@ final class FairPool {
      * @throws RejectedExecutionException if the pool is closed
      */
     void execute(String task, Runnable body) {
-        
+
         synchronized (queuesByTask) {
             if (closed) {
                 throw new RejectedExecutionException("The pool is closed");
             }
-            
+
             queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
             waitingCount++;
             PoolJob ownJob = currentJob.get();
@@ -121,8 +121,6 @@ final class FairPool {
             }
         }
     }
-
-    
 
     private void wake() {
         try {

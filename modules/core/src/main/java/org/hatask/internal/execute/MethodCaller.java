@@ -277,9 +277,11 @@ final class MethodCaller {
         // A task that fills the heap can make the lease expire. Its OutOfMemoryError must count as a failure, not as an
         // interruption. Otherwise the task would run again on one node after another, for ever.
         if (stop == null || error instanceof OutOfMemoryError) {
-            if (error == null) { return new Outcome.Succeeded(result); }
-Outcome.Failed failed = Outcome.Failed.of(error);
-return runningAttempt.isDurable() ? failed.orSnoozed() : failed;
+            if (error == null) {
+                return new Outcome.Succeeded(result);
+            }
+            Outcome.Failed failed = Outcome.Failed.of(error);
+            return runningAttempt.isDurable() ? failed.orSnoozed() : failed;
         }
         if (error != null) {
             log.debug("Task {} threw after it was stopped ({})", attempt, stop, error);

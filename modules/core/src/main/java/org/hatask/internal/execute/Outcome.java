@@ -1,8 +1,5 @@
 package org.hatask.internal.execute;
 
-import org.hatask.internal.text.OneLine;
-import org.hatask.internal.text.Durations;
-import org.hatask.SnoozeException;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -14,8 +11,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
+import org.hatask.SnoozeException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** The way in which an {@link Attempt} ended. All decisions about retries are based on the outcome. */
@@ -29,7 +29,7 @@ public sealed interface Outcome {
         REFUSED,
         UNKNOWN,
         CANCELLED,
- SNOOZED
+        SNOOZED
     }
 
     OutcomeKind kind();
@@ -83,12 +83,17 @@ public sealed interface Outcome {
         }
 
         /** Returns a snooze if the exception or one of its causes requests one, and otherwise this failure. */
-Outcome orSnoozed() {
-return causes().filter(SnoozeException.class::isInstance).map(SnoozeException.class::cast).findFirst()
-.<Outcome>map(snooze -> new Snoozed(Durations.min(snooze.delay(), TaskDefinition.NO_LIMIT), OneLine.of(String.valueOf(snooze.getMessage()), Snoozed.MAX_REASON))).orElse(this);
-}
+        Outcome orSnoozed() {
+            return causes().filter(SnoozeException.class::isInstance)
+                    .map(SnoozeException.class::cast)
+                    .findFirst()
+                    .<Outcome>map(snooze -> new Snoozed(
+                            Durations.min(snooze.delay(), TaskDefinition.NO_LIMIT),
+                            OneLine.of(String.valueOf(snooze.getMessage()), Snoozed.MAX_REASON)))
+                    .orElse(this);
+        }
 
-/** Returns whether the exception or one of its causes has this type. */
+        /** Returns whether the exception or one of its causes has this type. */
         public boolean isCausedBy(Class<? extends Throwable> type) {
             return causes().anyMatch(type::isInstance);
         }
@@ -226,15 +231,17 @@ return causes().filter(SnoozeException.class::isInstance).map(SnoozeException.cl
     }
 
     /** The method of a durable task or a scheduled run has asked to start again after the delay. */
-record Snoozed(Duration delay, String reason) implements Outcome {
+    record Snoozed(Duration delay, String reason) implements Outcome {
 
-private static final int MAX_REASON = 200;
+        private static final int MAX_REASON = 200;
 
-@Override
-public OutcomeKind kind() { return OutcomeKind.SNOOZED; }
-}
+        @Override
+        public OutcomeKind kind() {
+            return OutcomeKind.SNOOZED;
+        }
+    }
 
-/** The caller cancelled the call or stopped waiting. */
+    /** The caller cancelled the call or stopped waiting. */
     record Cancelled() implements Outcome {
 
         @Override

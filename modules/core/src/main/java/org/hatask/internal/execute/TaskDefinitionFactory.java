@@ -60,7 +60,7 @@ public final class TaskDefinitionFactory {
 
     private static final int MAX_SLOTS = 100_000;
 
-/** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
+    /** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
     private static final List<String> CONTAINER_CALLBACKS = List.of(
             "jakarta.annotation.PostConstruct",
             "jakarta.annotation.PreDestroy",
@@ -278,7 +278,8 @@ public final class TaskDefinitionFactory {
                     new TaskDefinition.RunLimits(
                             or(ownTimeout, TaskDefinition.NO_LIMIT),
                             or(ownSlowAfter, TaskDefinition.NO_LIMIT),
-                            NodeConcurrency.find(beanName, beanClass, method, placeholders), slots(delivery)),
+                            NodeConcurrency.find(beanName, beanClass, method, placeholders),
+                            slots(delivery)),
                     offRole,
                     delivery,
                     group.isEmpty()
@@ -297,14 +298,14 @@ public final class TaskDefinitionFactory {
         }
 
         private int slots(Delivery delivery) {
-int slots = or(override.slots(), annotation.slots());
-check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
-boolean isStored = delivery == Delivery.DURABLE || !schedules.isEmpty();
-check("slots", slots, slots == 0 || isStored, "0 unless the task is durable or scheduled");
-return slots;
-}
+            int slots = or(override.slots(), annotation.slots());
+            check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
+            boolean isStored = delivery == Delivery.DURABLE || !schedules.isEmpty();
+            check("slots", slots, slots == 0 || isStored, "0 unless the task is durable or scheduled");
+            return slots;
+        }
 
-/** A durable function without a result returns as soon as its task is stored, as a void method does. */
+        /** A durable function without a result returns as soon as its task is stored, as a void method does. */
         private boolean suspendsForResult(Delivery delivery, Type result) {
             return KotlinFunctions.isSuspending(method) && (delivery != Delivery.DURABLE || result != void.class);
         }

@@ -298,7 +298,7 @@ public final class TaskExecutor implements AutoCloseable {
                 finishWithoutRunning(runningAttempt, notStarted(runningAttempt));
             }
         });
-        
+
         try {
             if (pool == null) {
                 threads.start(body);
@@ -310,7 +310,7 @@ public final class TaskExecutor implements AutoCloseable {
                 pool.execute(task, body);
             }
         } catch (RejectedExecutionException e) {
-            
+
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
         }
     }
@@ -498,8 +498,6 @@ public final class TaskExecutor implements AutoCloseable {
         return callerContext;
     }
 
-    
-
     /** Returns the outcome of an attempt that was stopped before its method was called. */
     private static Outcome notStarted(RunningAttempt runningAttempt) {
         RunningAttempt.StopCause stop = runningAttempt.stopReason();
@@ -645,14 +643,14 @@ public final class TaskExecutor implements AutoCloseable {
      * expires at the caller first, and then reaches the attempt as a cancellation.
      */
     private static void stopForCaller(RunningAttempt runningAttempt, String reason) {
-        if (runningAttempt.stopReason() == null
-                && runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0) {
+        boolean isLate = runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0;
+        if (runningAttempt.stopReason() == null && (isLate || runningAttempt.isDurable())) {
             log.info(
                     "Interrupting task {} after {}: {}{}",
                     runningAttempt.details(),
                     Durations.format(runningAttempt.runningFor()),
                     reason,
-                    runningAttempt.describeStack());
+                    isLate ? runningAttempt.describeStack() : "");
         } else {
             log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
         }

@@ -51,7 +51,8 @@ public record TaskOverride(
         @Nullable Integer priority,
         @Nullable LimitProperties limit,
         @Nullable String then,
-        @Nullable String onFailure, @Nullable Integer slots) {
+        @Nullable String onFailure,
+        @Nullable Integer slots) {
 
     /** Overrides nothing. */
     static final TaskOverride NONE = new TaskOverride(

@@ -129,8 +129,11 @@ public final class TaskRegistry {
         return find(name).map(task -> task.runLimits().concurrency()).orElse(null);
     }
 
-/** Returns the number of slots by name, for the tasks that do not use the shared slots. */
-public Map<String, Integer> ownSlots() {
-return all().stream().filter(task -> task.runLimits().slots() > 0).collect(Collectors.toMap(TaskDefinition::name, task -> task.runLimits().slots()));
-}
+    /** Returns the number of slots by name, for the tasks that do not use the shared slots. */
+    public Map<String, Integer> ownSlots() {
+        return all().stream()
+                .filter(task -> task.runLimits().slots() > 0)
+                .collect(Collectors.toMap(
+                        TaskDefinition::name, task -> task.runLimits().slots()));
+    }
 }

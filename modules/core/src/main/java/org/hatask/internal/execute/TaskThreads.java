@@ -89,9 +89,9 @@ final class TaskThreads {
     }
 
     private int size(PoolKey key) {
-if (key.source() == PoolKind.DURABLE) {
-return Integer.MAX_VALUE; // The slots of the worker limit these attempts.
-}
+        if (key.source() == PoolKind.DURABLE) {
+            return Integer.MAX_VALUE; // The slots of the worker limit these attempts.
+        }
         if (key.depth() > MAX_SHALLOW_DEPTH) {
             return Math.min(settings.threads(), DEEP_THREADS);
         }

@@ -71,23 +71,23 @@ class FairPoolTest {
 
     @Test
     void releasingASlotEarlyAdmitsAnotherJobOfTheTask() {
-pool.execute("a", this::hold);
-pool.execute("a", new Runnable() {
-@Override
-public void run() {
-pool.releaseSlotEarly(this);
-pool.releaseSlotEarly(this);
-done.add("released");
-hold();
-}
-});
-await().atMost(LONG).until(() -> done.contains("released"));
+        pool.execute("a", this::hold);
+        pool.execute("a", new Runnable() {
+            @Override
+            public void run() {
+                pool.releaseSlotEarly(this);
+                pool.releaseSlotEarly(this);
+                done.add("released");
+                hold();
+            }
+        });
+        await().atMost(LONG).until(() -> done.contains("released"));
 
-pool.execute("a", this::hold);
-await().atMost(LONG).until(() -> pool.waiting() == 0);
-pool.execute("a", this::hold);
+        pool.execute("a", this::hold);
+        await().atMost(LONG).until(() -> pool.waiting() == 0);
+        pool.execute("a", this::hold);
 
-assertThat(pool.waiting()).isOne();
+        assertThat(pool.waiting()).isOne();
     }
 
     @Test
@@ -195,7 +195,7 @@ assertThat(pool.waiting()).isOne();
         }
         failing.execute("a", () -> done.add("after"));
 
-        await().atMost(LONG).until(() -> done.contains("after") );
+        await().atMost(LONG).until(() -> done.contains("after"));
     }
 
     @Test

@@ -1,8 +1,8 @@
 package org.hatask.internal.execute;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.hatask.Delivery.DURABLE;
 
 import java.time.Duration;
@@ -55,16 +55,16 @@ class FlowDeclarationTest {
     }
 
     static class DirectWithSlots {
-@HaTask(slots = 5)
-public void run() {}
-}
+        @HaTask(slots = 5)
+        public void run() {}
+    }
 
-@Test
-void aDirectTaskCannotHaveSlots() {
-assertThatThrownBy(() -> registry(Map.of(), DirectWithSlots.class)).hasMessageContaining("has slots = 5");
-}
+    @Test
+    void aDirectTaskCannotHaveSlots() {
+        assertThatThrownBy(() -> registry(Map.of(), DirectWithSlots.class)).hasMessageContaining("has slots = 5");
+    }
 
-@Test
+    @Test
     void tasksWithOneLimitNameShareItsValues() {
         assertThat(registry(Map.of(), Export.class, NameOnly.class).limits())
                 .containsExactly(new TaskLimit(

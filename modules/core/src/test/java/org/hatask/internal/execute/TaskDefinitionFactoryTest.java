@@ -129,7 +129,8 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
-                null, null);
+                null,
+                null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text.replace("${desk.timeout}", "7s"),
                 Tasks.DEFAULTS,
@@ -528,7 +529,8 @@ class TaskDefinitionFactoryTest {
                 null,
                 null,
                 null,
-                null, null);
+                null,
+                null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
 

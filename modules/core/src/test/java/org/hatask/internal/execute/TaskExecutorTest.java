@@ -41,12 +41,15 @@ import org.hatask.internal.cluster.Partition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Mockito;
 import org.slf4j.MDC;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.i18n.LocaleContextHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -238,8 +241,6 @@ class TaskExecutorTest {
         await().untilTrue(desk.interrupted);
         await().until(() -> executor.inFlight() == 0);
     }
-
-    
 
     @Test
     void anAttemptFindsNoHolderThatAnEarlierOneFilledOnItsThread() {
@@ -518,14 +519,31 @@ class TaskExecutorTest {
     void anAttemptOfADurableTaskDoesNotWaitHereWhileItsTimeGoesBy() throws InterruptedException {
         Journal journal = Mockito.mock(Journal.class);
         executor.submit(attempt("hold"), () -> new Object[] {"direct"});
-desk.entered.await();
-CountDownLatch started = new CountDownLatch(3);
+        desk.entered.await();
+        CountDownLatch started = new CountDownLatch(3);
 
-for (int i = 0; i < 3; i++) {
-executor.submit(attempt("hold"), () -> { started.countDown(); return new Object[] {"durable"}; }, journal);
-}
+        for (int i = 0; i < 3; i++) {
+            executor.submit(
+                    attempt("hold"),
+                    () -> {
+                        started.countDown();
+                        return new Object[] {"durable"};
+                    },
+                    journal);
+        }
 
-await().atMost(LONG).until(() -> started.getCount() == 0);
+        await().atMost(LONG).until(() -> started.getCount() == 0);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theLogNamesADurableTaskThatIsInterrupted(CapturedOutput output) throws InterruptedException {
+        executor.submit(attempt("hold"), () -> new Object[] {"a"}, Mockito.mock(Journal.class));
+        desk.entered.await();
+
+        executor.cancel("t1", 1, "the lease ended");
+
+        assertThat(output).containsPattern("Interrupting task bean.hold.*t1.*the lease ended");
     }
 
     @Test

@@ -60,6 +60,4 @@ class DurableConcurrencyTest {
         assertThat(output.getAll().contains("the connection pool has only 10 connections"))
                 .isEqualTo(warns);
     }
-
-    
 }

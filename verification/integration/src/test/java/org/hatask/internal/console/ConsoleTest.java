@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import org.hatask.SnoozeException;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -38,6 +37,7 @@ import org.hatask.MasterOnly;
 import org.hatask.OnNetty;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.TaskState;
@@ -172,7 +172,9 @@ class ConsoleTest {
             if (amount < 0) {
                 throw new IllegalStateException("the account is empty");
             }
-if (amount == 0) { throw new SnoozeException(Duration.ofHours(1), "the bank is closed"); }
+            if (amount == 0) {
+                throw new SnoozeException(Duration.ofHours(1), "the bank is closed");
+            }
         }
     }
 
@@ -865,8 +867,8 @@ if (amount == 0) { throw new SnoozeException(Duration.ofHours(1), "the bank is c
 
             order("cancel", failed);
             await().until(() -> durable.find(next).orElseThrow().state() == TaskState.SUCCEEDED);
-durable.submit("ledger.apply", "other", 0);
-browser.awaitText("#durable", "snoozed until", "the bank is closed");
+            durable.submit("ledger.apply", "other", 0);
+            browser.awaitText("#durable", "snoozed until", "the bank is closed");
             awaitLevel("OK");
         } finally {
             nodes.stop("limited");

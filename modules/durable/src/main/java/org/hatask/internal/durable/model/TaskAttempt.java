@@ -46,8 +46,8 @@ public record TaskAttempt(
         /** The method threw. */
         FAILED,
         /** The method asked to start again later. */
-SNOOZED,
-/** The attempt exceeded the task's timeout. */
+        SNOOZED,
+        /** The attempt exceeded the task's timeout. */
         TIMED_OUT,
         /** HA Task stopped the attempt for a shutdown, a planned change of the master or a lost lease. */
         INTERRUPTED,

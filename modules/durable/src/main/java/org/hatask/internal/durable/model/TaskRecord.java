@@ -333,19 +333,22 @@ public record TaskRecord(
         return failure != null
                 ? failure.message()
                 : attempts.stream()
-                        .filter(attempt -> attempt.end() != TaskAttempt.End.SNOOZED).map(TaskAttempt::error)
+                        .filter(attempt -> attempt.end() != TaskAttempt.End.SNOOZED)
+                        .map(TaskAttempt::error)
                         .filter(Objects::nonNull)
                         .reduce((earlier, later) -> later)
                         .orElse(null);
     }
 
     /** Returns the reason if the task waits after a snooze, and otherwise null. */
-public @Nullable String snoozeReason() {
-TaskAttempt last = lastAttempt();
-return isWaiting() && last != null && last.number() > attemptsBefore && last.end() == TaskAttempt.End.SNOOZED ? last.error() : null;
-}
+    public @Nullable String snoozeReason() {
+        TaskAttempt last = lastAttempt();
+        return isWaiting() && last != null && last.number() > attemptsBefore && last.end() == TaskAttempt.End.SNOOZED
+                ? last.error()
+                : null;
+    }
 
-public @Nullable TaskAttempt lastAttempt() {
+    public @Nullable TaskAttempt lastAttempt() {
         return attempts.isEmpty() ? null : attempts.get(attempts.size() - 1);
     }
 

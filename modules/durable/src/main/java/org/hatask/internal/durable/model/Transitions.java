@@ -51,14 +51,18 @@ public final class Transitions {
     }
 
     /** Records a snooze: RUNNING → RETRY_WAIT, or CANCELLED if cancellation was requested. Called by the worker. */
-public static TaskRecord snooze(TaskRecord task, Instant now, Duration delay, String reason) {
-requireState(task, TaskState.RUNNING);
-return task.edit(draft -> {
-draft.finishAttempt(now, TaskAttempt.End.SNOOZED, reason);
-draft.failure = null;
-if (task.cancelRequested()) { draft.endClaim(TaskState.CANCELLED, now); } else { draft.endClaim(TaskState.RETRY_WAIT, now.plus(delay)); }
-});
-}
+    public static TaskRecord snooze(TaskRecord task, Instant now, Duration delay, String reason) {
+        requireState(task, TaskState.RUNNING);
+        return task.edit(draft -> {
+            draft.finishAttempt(now, TaskAttempt.End.SNOOZED, reason);
+            draft.failure = null;
+            if (task.cancelRequested()) {
+                draft.endClaim(TaskState.CANCELLED, now);
+            } else {
+                draft.endClaim(TaskState.RETRY_WAIT, now.plus(delay));
+            }
+        });
+    }
 
     /**
      * Records a failed attempt: RUNNING → RETRY_WAIT or FAILED, or CANCELLED if cancellation was requested. Called by the worker.

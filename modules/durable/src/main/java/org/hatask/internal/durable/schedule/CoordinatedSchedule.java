@@ -143,9 +143,10 @@ record CoordinatedSchedule(
         if (outcome instanceof Outcome.Succeeded) {
             return finish(definition, null, now);
         } else if (outcome instanceof Outcome.Snoozed snoozed) {
-Instant dueAt = now.plus(snoozed.delay());
-return withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), dueAt));
-} else if (outcome instanceof Outcome.Refused) {
+            Instant dueAt = now.plus(snoozed.delay());
+            return withRun(
+                    new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), dueAt));
+        } else if (outcome instanceof Outcome.Refused) {
             return withRun(new OpenRun(
                     null,
                     open.startedAt(),

@@ -241,7 +241,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private void logIfFailed(TaskDefinition task, CoordinatedSchedule before, CoordinatedSchedule after) {
         OwnAttempt own = attempts.get(task);
         Outcome outcome = own != null && own.outcome().isDone() ? own.outcome().join() : null;
-Throwable thrown = outcome instanceof Outcome.Failed failed ? failed.error() : null;
+        Throwable thrown = outcome instanceof Outcome.Failed failed ? failed.error() : null;
         Instant planned = Objects.requireNonNull(before.timetable()).next();
         if (after.failure() != null && !after.failure().equals(before.failure())) {
             log.error(

@@ -1,8 +1,8 @@
 package org.hatask.internal.durable.worker;
 
-import java.util.Map;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -77,8 +77,8 @@ public final class AttemptRunner {
     /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
 
-/** Counts by name the methods that still run after their timeout has freed their slot. Their threads must not grow without limit. */
-private final Map<String, Integer> abandoned = new ConcurrentHashMap<>();
+    /** Counts by name the methods that still run after their timeout has freed their slot. Their threads must not grow without limit. */
+    private final Map<String, Integer> abandoned = new ConcurrentHashMap<>();
 
     /**
      * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK poison limit},
@@ -161,7 +161,9 @@ private final Map<String, Integer> abandoned = new ConcurrentHashMap<>();
 
     /** Returns whether this node would start an attempt of the task now. */
     boolean admits(TaskDefinition task) {
-        return !failedByShutdown.contains(task.name()) && abandoned.getOrDefault(task.name(), 0) < executor.threads() && executor.admits(task, partition(task));
+        return !failedByShutdown.contains(task.name())
+                && abandoned.getOrDefault(task.name(), 0) < executor.threads()
+                && executor.admits(task, partition(task));
     }
 
     /** Returns the partition of a durable task. The index is always 0, because groups with several partitions cannot have durable tasks. */
@@ -246,10 +248,10 @@ private final Map<String, Integer> abandoned = new ConcurrentHashMap<>();
                     timeout + TIMEOUT_GRACE.toNanos());
         }
         whenComplete(awaited, (result, error) -> {
-if (!outcome.isDone()) {
-abandoned.merge(task.name(), 1, Integer::sum);
-outcome.thenRun(() -> abandoned.merge(task.name(), -1, Integer::sum));
-}
+            if (!outcome.isDone()) {
+                abandoned.merge(task.name(), 1, Integer::sum);
+                outcome.thenRun(() -> abandoned.merge(task.name(), -1, Integer::sum));
+            }
             TaskRecord committed = journal.committedRecord();
             if (committed != null) {
                 finishCommitted(claimed, committed);

@@ -21,7 +21,6 @@ import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.FairShares;
 import org.hatask.internal.execute.NodeConcurrency;
-import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,17 +57,17 @@ final class ClaimedTasks {
     private final int concurrency;
     private final Predicate<String> mayUseExtraSlot;
     private final Function<String, @Nullable NodeConcurrency> limits;
-    
-private final int maxFinishing;
+
+    private final int maxFinishing;
     private final Predicate<String> awaitsResult;
     private final FairShares sharedSlots;
-private final Map<String, FairShares> slotsByName = new HashMap<>();
+    private final Map<String, FairShares> slotsByName = new HashMap<>();
     private final Set<ClaimedTask> tasks = new LinkedHashSet<>();
 
-/** Two subsets by state, so that a start need not scan thousands of running tasks. */
-private final Set<ClaimedTask> waiting = new LinkedHashSet<>();
+    /** Two subsets by state, so that a start need not scan thousands of running tasks. */
+    private final Set<ClaimedTask> waiting = new LinkedHashSet<>();
 
-private final Set<ClaimedTask> finishing = new HashSet<>();
+    private final Set<ClaimedTask> finishing = new HashSet<>();
 
     /**
      * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
@@ -97,7 +96,8 @@ private final Set<ClaimedTask> finishing = new HashSet<>();
         this.mayUseExtraSlot = mayUseExtraSlot.and(name -> !ownSlots.containsKey(name));
         this.concurrency = concurrency;
         ownSlots.forEach((name, count) -> slotsByName.put(name, new FairShares(count)));
-this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().stream().mapToInt(Integer::intValue).sum();
+        this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency
+                + ownSlots.values().stream().mapToInt(Integer::intValue).sum();
         this.sharedSlots = new FairShares(concurrency);
     }
 
@@ -111,7 +111,9 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
             if (closed || !mayRunBesideOthers(claimed)) {
                 finish(claimed);
                 refused.add(claimed);
-            } else { waiting.add(claimed); }
+            } else {
+                waiting.add(claimed);
+            }
             tasks.add(claimed);
         }
         return refused;
@@ -146,7 +148,8 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
             return null;
         }
         Set<String> namesWithoutSlot = new HashSet<>();
-        ClaimedTask best = null; for (ClaimedTask claimed : waiting) {
+        ClaimedTask best = null;
+        for (ClaimedTask claimed : waiting) {
             String name = claimed.task().name();
             if ((best == null || claimed.rank() > best.rank())
                     && !namesWithoutSlot.contains(name)
@@ -159,7 +162,8 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
             }
         }
         if (best != null) {
-            best.moveTo(ClaimState.STARTING); waiting.remove(best);
+            best.moveTo(ClaimState.STARTING);
+            waiting.remove(best);
             slotsOf(best.task().name()).forceAcquire(best.task().name());
         }
         return best;
@@ -185,7 +189,9 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
     /** Marks the task as finishing and frees its slot, so that the next task need not wait for the write of the final change. */
     synchronized void finish(ClaimedTask claimed) {
         boolean hadSlot = claimed.state().hasSlot();
-        claimed.moveTo(ClaimState.FINISHING); waiting.remove(claimed); finishing.add(claimed);
+        claimed.moveTo(ClaimState.FINISHING);
+        waiting.remove(claimed);
+        finishing.add(claimed);
         if (hadSlot) {
             slotsOf(claimed.task().name()).release(claimed.task().name());
             lastFinished.add(claimed);
@@ -205,7 +211,8 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
     /** Stops tracking a task after the write of its final change has succeeded or failed. */
     synchronized void remove(ClaimedTask claimed, boolean written) {
         claimed.moveTo(ClaimState.DONE);
-        tasks.remove(claimed); finishing.remove(claimed);
+        tasks.remove(claimed);
+        finishing.remove(claimed);
         if (claimed.attempt() != null) {
             starts.add(new Start(claimed.record().id(), claimed.record().startedAt()));
             if (starts.size() > STARTS_KEPT) {
@@ -303,15 +310,20 @@ this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency + ownSlots.values().str
         return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));
     }
 
-    private FairShares slotsOf(String name) { return slotsByName.getOrDefault(name, sharedSlots); }
+    private FairShares slotsOf(String name) {
+        return slotsByName.getOrDefault(name, sharedSlots);
+    }
 
-private int slotsUnder(NodeConcurrency limit) {
+    private int slotsUnder(NodeConcurrency limit) {
         return (int) tasks.stream()
                 .filter(claimed -> claimed.state().hasSlot()
                         && limit.equals(claimed.task().runLimits().concurrency()))
                 .count();
     }
 
-    private int waitingCount(String name) { return (int) waiting.stream().filter(claimed -> claimed.task().name().equals(name)).count();
+    private int waitingCount(String name) {
+        return (int) waiting.stream()
+                .filter(claimed -> claimed.task().name().equals(name))
+                .count();
     }
 }

@@ -69,9 +69,9 @@ final class OutcomeRules {
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return successStep(task, succeeded);
         }
-if (outcome instanceof Outcome.Snoozed snoozed) {
-return record -> Transitions.snooze(record, store.now(), snoozed.delay(), snoozed.reason());
-}
+        if (outcome instanceof Outcome.Snoozed snoozed) {
+            return record -> Transitions.snooze(record, store.now(), snoozed.delay(), snoozed.reason());
+        }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
             return record -> Transitions.markInterrupted(record, store.now(), "A nested task call was interrupted.");
         }

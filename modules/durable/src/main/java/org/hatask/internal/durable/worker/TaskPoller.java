@@ -122,13 +122,13 @@ final class TaskPoller {
         omit(executable.keySet(), paused, effective).forEach(onExhausted);
         // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
         // The names with the most capacity therefore go first, and drop out if they have no further task.
-boolean moreMayBeDue;
-int namesBefore;
-do {
-namesBefore = executable.size();
-moreMayBeDue = claim(worker, executable, effective, true, onExhausted);
-} while (!moreMayBeDue && executable.size() < namesBefore);
-moreMayBeDue |= claim(worker, executable, effective, false, onExhausted);
+        boolean moreMayBeDue;
+        int namesBefore;
+        do {
+            namesBefore = executable.size();
+            moreMayBeDue = claim(worker, executable, effective, true, onExhausted);
+        } while (!moreMayBeDue && executable.size() < namesBefore);
+        moreMayBeDue |= claim(worker, executable, effective, false, onExhausted);
         pacer.finishRound();
         return moreMayBeDue;
     }
@@ -214,10 +214,10 @@ moreMayBeDue |= claim(worker, executable, effective, false, onExhausted);
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
         hasBacklog = records.size() == atMost || wanted.size() < executable.size();
-if (records.size() < atMost) {
-wanted.keySet().forEach(onExhausted);
-omit(executable.keySet(), wanted.keySet(), effective);
-}
+        if (records.size() < atMost) {
+            wanted.keySet().forEach(onExhausted);
+            omit(executable.keySet(), wanted.keySet(), effective);
+        }
         omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
         expectStarts(records, effective);
         return records.size() == atMost;

@@ -124,7 +124,8 @@ public final class TaskWorker {
         claimedTasks = new ClaimedTasks(
                 settings.concurrency(),
                 mayUseExtraSlot,
-                dependencies.registry().get()::concurrency, registry.ownSlots(),
+                dependencies.registry().get()::concurrency,
+                registry.ownSlots(),
                 awaitsResult);
         runner = new AttemptRunner(
                 store,

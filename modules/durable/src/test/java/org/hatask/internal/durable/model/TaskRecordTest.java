@@ -57,26 +57,30 @@ class TaskRecordTest {
     }
 
     @Test
-void snoozesNeitherGrowTheRecordNorSuspendTheTimeToLive() {
-TaskRecord task = pending(1);
-for (int i = 0; i < 5000; i++) { task = Transitions.snooze(restarted(task), LATER, Duration.ofHours(1), "busy"); }
+    void snoozesNeitherGrowTheRecordNorSuspendTheTimeToLive() {
+        TaskRecord task = pending(1);
+        for (int i = 0; i < 5000; i++) {
+            task = Transitions.snooze(restarted(task), LATER, Duration.ofHours(1), "busy");
+        }
 
-assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
-assertThat(task.failures()).isZero();
-assertThat(task.lastError()).isNull();
-assertThat(task.dueAt()).isEqualTo(LATER.plusSeconds(3600));
-assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();
-assertThat(Transitions.release(restarted(task), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
-}
+        assertThat(task.attempts()).hasSize(TaskRecord.MAX_ATTEMPTS_KEPT);
+        assertThat(task.failures()).isZero();
+        assertThat(task.lastError()).isNull();
+        assertThat(task.dueAt()).isEqualTo(LATER.plusSeconds(3600));
+        assertThat(task.isOutdated(NOW.plusSeconds(60))).isTrue();
+        assertThat(Transitions.release(restarted(task), LATER).state()).isEqualTo(TaskState.RETRY_WAIT);
+    }
 
-@Test
-void aSnoozeDoesNotDelayACancellation() {
-TaskRecord cancelled = Transitions.cancel(running(1), NOW);
+    @Test
+    void aSnoozeDoesNotDelayACancellation() {
+        TaskRecord cancelled = Transitions.cancel(running(1), NOW);
 
-assertThat(Transitions.snooze(cancelled, LATER, Duration.ofHours(1), "busy").state()).isEqualTo(TaskState.CANCELLED);
-}
+        assertThat(Transitions.snooze(cancelled, LATER, Duration.ofHours(1), "busy")
+                        .state())
+                .isEqualTo(TaskState.CANCELLED);
+    }
 
-@Test
+    @Test
     void thereIsARecordOfEachState() {
         oneOfEach().forEach((state, task) -> assertThat(task.state()).isEqualTo(state));
         assertThat(oneOfEach()).hasSize(TaskState.values().length);

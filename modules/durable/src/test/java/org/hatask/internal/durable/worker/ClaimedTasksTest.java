@@ -5,12 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
-import java.util.Map;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskExecutor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +17,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClaimedTasksTest {
 
-    
     private final TaskDefinition mail = mock();
     private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, Map.of(), id -> false);
     private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
@@ -27,24 +25,24 @@ class ClaimedTasksTest {
     @BeforeEach
     void claimTwoTasksForOneSlot() {
         when(mail.name()).thenReturn("mail");
-        
+
         tasks.add(List.of(first));
         tasks.add(List.of(second));
         assertThat(tasks.assignSlot()).isSameAs(first);
     }
 
     @Test
-void ownSlotsAreExactAndLeaveTheSharedSlotsFree() {
-ClaimedTasks node = new ClaimedTasks(4, name -> true, name -> null, Map.of("mail", 20), id -> false);
-for (int i = 0; i < 20; i++) {
-node.add(List.of(new ClaimedTask("w.1", mail, mock(), 0, 0, List.of())));
-assertThat(node.assignSlot()).isNotNull();
-}
+    void ownSlotsAreExactAndLeaveTheSharedSlotsFree() {
+        ClaimedTasks node = new ClaimedTasks(4, name -> true, name -> null, Map.of("mail", 20), id -> false);
+        for (int i = 0; i < 20; i++) {
+            node.add(List.of(new ClaimedTask("w.1", mail, mock(), 0, 0, List.of())));
+            assertThat(node.assignSlot()).isNotNull();
+        }
 
-assertThat(node.capacity(List.of("mail", "report"))).isEqualTo(Map.of("mail", 0, "report", 4));
-}
+        assertThat(node.capacity(List.of("mail", "report"))).isEqualTo(Map.of("mail", 0, "report", 4));
+    }
 
-@Test
+    @Test
     void aSlotIsFreeBeforeTheLastChangeIsWritten() {
         assertThat(tasks.assignSlot()).isNull();
 
