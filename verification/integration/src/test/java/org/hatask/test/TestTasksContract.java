@@ -23,6 +23,7 @@ import org.hatask.HaTasks;
 import org.hatask.Limit;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.TaskState;
@@ -211,6 +212,14 @@ abstract class TestTasksContract {
         testTasks.runDue();
 
         assertThat(events).containsExactly("b1", "a1", "a2");
+    }
+
+    @Test
+    void aSnoozeIsNoFailure() {
+        doThrow(new SnoozeException(Duration.ofHours(1))).when(shop).mail("busy");
+        shop.mail("busy");
+
+        assertThat(testTasks.runDue()).extracting(TestTasks.Task::state).containsExactly(TaskState.RETRY_WAIT);
     }
 
     @Test
