@@ -86,6 +86,10 @@ public final class DurableSchedules implements HaSchedules {
     public HaSchedule runNow(String task, String id, @Nullable Instant scheduledTime) {
         DurableTasks.requireArgument(task, "name of the task");
         DurableTasks.requireArgument(id, "id of the schedule");
+        if (id.isEmpty() && find(task, id).isEmpty()) {
+            // A new schedule of @Scheduled is stored shortly after the start of the application.
+            manager.awaitStoredSchedules();
+        }
         return manager.schedules()
                 .run(task, id, scheduledTime)
                 .orElseThrow(() -> new IllegalArgumentException("Task '" + task + "' has no schedule with the id '" + id

@@ -159,6 +159,10 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
                 .orElse(true);
     }
 
+    void awaitStoredSchedules() {
+        runtime.ifPresent(current -> current.schedules.awaitDeclared());
+    }
+
     /**
      * Records the shutdown in this node's registration. Claiming continues, because a running task may still submit another durable task
      * and wait for it.

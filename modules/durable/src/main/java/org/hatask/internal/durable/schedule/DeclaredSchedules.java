@@ -9,7 +9,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -51,11 +53,12 @@ final class DeclaredSchedules {
     /** The names of the tasks whose runs this node may submit. */
     private final Set<String> takenOver = ConcurrentHashMap.newKeySet();
 
+    private final CompletableFuture<Boolean> reconciled = new CompletableFuture<>();
+
     private Map<String, Schedule> rows = Map.of();
     private Set<String> liveNodes = Set.of();
     private int writes;
     private int roundsToSkip;
-    private volatile boolean reconciled;
 
     /** @param takeover see {@link ScheduleTakeover#takeOver} */
     DeclaredSchedules(
@@ -67,7 +70,13 @@ final class DeclaredSchedules {
     }
 
     boolean hasReconciled() {
-        return reconciled || node.declaredTasks().isEmpty();
+        return reconciled.isDone() || node.declaredTasks().isEmpty();
+    }
+
+    void awaitReconciled(Duration atMost) {
+        if (!hasReconciled()) {
+            reconciled.copy().completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS).join();
+        }
     }
 
     /** Returns whether this node may submit the planned runs of the schedule. */
@@ -123,7 +132,9 @@ final class DeclaredSchedules {
                 .filter(row -> !ownRows.contains(row.key().task()))
                 .forEach(row -> steps.run(() -> retire(row)));
         steps.throwIfFailed();
-        reconciled |= writes == 0 && takenOver.size() == node.declaredTasks().size();
+        if (writes == 0 && takenOver.size() == node.declaredTasks().size()) {
+            reconciled.complete(true);
+        }
         return writes > 0;
     }
 

@@ -26,6 +26,7 @@ public final class ScheduleRuntime {
     private static final Duration STARTUP_INTERVAL = Duration.ofMillis(125);
 
     private static final int STARTUP_ROUNDS = 16;
+    private static final Duration DECLARATION_TIMEOUT = Duration.ofSeconds(30);
 
     private final DeclaredSchedules declared;
     private final Scheduler scheduler;
@@ -106,6 +107,11 @@ public final class ScheduleRuntime {
     /** Returns whether the declarations of this node are stored. */
     public boolean hasDeclared() {
         return declared.hasReconciled();
+    }
+
+    /** Waits a limited time for {@link #hasDeclared}. */
+    public void awaitDeclared() {
+        declared.awaitReconciled(DECLARATION_TIMEOUT);
     }
 
     /** Advances the schedule soon if the task is a run that has finished. Does not block. */
