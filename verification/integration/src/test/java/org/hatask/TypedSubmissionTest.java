@@ -8,20 +8,25 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.context.event.ApplicationStartedEvent;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** The application submits, retries and starts its tasks from code. */
+@ExtendWith(OutputCaptureExtension.class)
 @HaClusterTest(
         nodes = 1,
         classes = {EngineAlone.Application.class, TypedSubmissionTest.Mails.class})
@@ -29,7 +34,9 @@ import org.springframework.scheduling.annotation.Scheduled;
 @Timeout(120)
 class TypedSubmissionTest {
 
-    private static final BlockingQueue<Object> EVENTS = new LinkedBlockingQueue<>();
+    private static final Instant PAST = Instant.parse("2020-03-01T02:00:00Z");
+    private static final CompletableFuture<Instant> DIGEST_TIME = new CompletableFuture<>();
+    private static final CompletableFuture<List<String>> CHILD_RESULTS = new CompletableFuture<>();
 
     private static HaTasks tasks;
     private static HaSchedules schedules;
@@ -71,13 +78,18 @@ class TypedSubmissionTest {
 
         @HaTask(name = "report", delivery = Delivery.DURABLE)
         public void report(BatchResult batch) {
-            EVENTS.add(batch.results(String.class).toList());
+            CHILD_RESULTS.complete(batch.results(String.class).toList());
         }
 
         @Scheduled(initialDelayString = "P300D", fixedDelayString = "P300D")
         @HaTask(name = "digest")
         public void digest() {
-            EVENTS.add(TaskContext.current().scheduledTime().orElseThrow());
+            DIGEST_TIME.complete(TaskContext.current().scheduledTime().orElseThrow());
+        }
+
+        @EventListener
+        public void started(ApplicationStartedEvent event) {
+            event.getApplicationContext().getBean(HaSchedules.class).runNow("digest", "", PAST);
         }
 
         public void prepareOnThis() {
@@ -103,7 +115,7 @@ class TypedSubmissionTest {
     void aRunningTaskPreparesItsChildren() throws Exception {
         tasks.prepare(mails::greetAll).submit();
 
-        assertThat(EVENTS.take()).hasToString("[child1]");
+        assertThat(CHILD_RESULTS.get()).containsExactly("child1");
     }
 
     @Test
@@ -118,6 +130,11 @@ class TypedSubmissionTest {
 
         assertThat(tasks.list("unsent", Set.of(), 1)).isEmpty();
         assertThat(mails.greet("Bob", 1).get()).isEqualTo("Bob1");
+    }
+
+    @Test
+    void theStartupWarnsOfTheCallOnThis(CapturedOutput output) {
+        assertThat(output).contains("Mails.prepareOnThis() calls unsent() on 'this'");
     }
 
     private static void assertRejected(String message, HaTasks.Call call) {
@@ -154,12 +171,8 @@ class TypedSubmissionTest {
     }
 
     @Test
-    void aScheduleRunsNowForTheGivenTime() throws Exception {
-        Instant time = Instant.parse("2020-03-01T02:00:00Z");
-
-        schedules.runNow("digest", "", time);
-
-        assertThat(EVENTS.take()).isEqualTo(time);
+    void aScheduleRunsNowForTheGivenTimeEvenRightAfterTheStart() throws Exception {
+        assertThat(DIGEST_TIME.get()).isEqualTo(PAST);
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> schedules.runNow("digest", "other", null))
                 .withMessageContaining("no schedule");

@@ -15,6 +15,7 @@ import org.hatask.internal.execute.LimitSettings;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.TaskWarnings;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -104,6 +105,7 @@ final class TaskRegistrar implements SmartInitializingSingleton {
                 Collection<TaskDefinition> tasks =
                         definitionFactory.definitions(beanName, type).values();
                 checkProxied(beanName, tasks);
+                TaskWarnings.check(type, tasks);
                 tasks.forEach(task -> add(byName, task));
             }
         }

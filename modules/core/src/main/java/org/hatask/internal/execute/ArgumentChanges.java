@@ -123,10 +123,13 @@ public final class ArgumentChanges {
                 if (!Arrays.equals(before.get(i), serialize(arguments, i)) && reportedParameters.add(i)) {
                     log.warn(
                             "Task {} modifies its argument '{}'. The argument is a copy, so the caller does not see"
-                                    + " the change, such as a generated id. Return the modified value, and use the result in the caller."
+                                    + " the change, such as a generated id. {}"
                                     + " To disable this warning, set ha.dispatch.warn-of-changed-arguments=false",
                             task,
-                            task.method().getParameters()[i].getName());
+                            task.method().getParameters()[i].getName(),
+                            task.isDurable()
+                                    ? "Saving the copy overwrites changes since the submission. Pass an id, and load the value in the task."
+                                    : "Return the modified value, and use the result in the caller.");
                 }
             }
         }

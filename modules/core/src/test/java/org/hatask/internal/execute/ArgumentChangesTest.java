@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -20,6 +21,9 @@ class ArgumentChangesTest {
     static class Desk {
         @HaTask
         public void put(List<String> basket, int count) {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void store(List<String> basket, int count) {}
 
         @HaTask
         public CompletableFuture<Void> putLater(List<String> basket) {
@@ -45,6 +49,13 @@ class ArgumentChangesTest {
         assertThat(output.toString())
                 .containsOnlyOnce("modifies its argument 'basket'")
                 .contains("ha.dispatch.warn-of-changed-arguments");
+    }
+
+    @Test
+    void theWarningForADurableTaskAdvisesAnId(CapturedOutput output) throws Exception {
+        changes.watch(Tasks.of(Desk.class, "store"), arguments, () -> basket.add("apple")).call();
+
+        assertThat(output).contains("Pass an id").doesNotContain("Return the modified value");
     }
 
     @Test
