@@ -10,6 +10,7 @@ import org.hatask.HaTasks;
 import org.hatask.Limit;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.stereotype.Service;
 
 /** Values all contracts as one batch on all nodes, and adds up the prices. */
@@ -26,20 +27,22 @@ public class Revaluations {
 
     private final Contracts contracts;
     private final HaTasks tasks;
+    private final Revaluations self;
     private final DeskProperties properties;
     private final ThisNode node;
 
-    Revaluations(Contracts contracts, HaTasks tasks, DeskProperties properties, ThisNode node) {
+    Revaluations(
+            Contracts contracts, HaTasks tasks, @Lazy Revaluations self, DeskProperties properties, ThisNode node) {
         this.contracts = contracts;
         this.tasks = tasks;
+        this.self = self;
         this.properties = properties;
         this.node = node;
     }
 
     /** Submits one task for each contract, and returns the id of the batch. */
     public String start() {
-        return tasks.batch(
-                "revalue.total", () -> contracts.all().forEach(contract -> tasks.submit("revalue", contract)));
+        return tasks.batch("revalue.total", () -> contracts.all().forEach(self::value));
     }
 
     /** Values one contract. The low priority and the rate leave slots and processor time for trades. */

@@ -23,7 +23,12 @@ class EntityParameterTest {
     static class Shipping {
 
         @HaTask(delivery = Delivery.DURABLE)
-        public void ship(long id, Path recursiveType, Purchase one, Purchase[] array, Map<String, List<? extends Purchase>> nested) {}
+        public void ship(
+                long id,
+                Path recursiveType,
+                Purchase one,
+                Purchase[] array,
+                Map<String, List<? extends Purchase>> nested) {}
 
         @HaTask
         public void price(Purchase direct) {}
@@ -32,9 +37,11 @@ class EntityParameterTest {
     @Test
     void anEntityParameterOfADurableTaskGetsAWarning(CapturedOutput output) {
         TaskDefaults defaults = new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1));
-        TaskDefinitionFactory factory = new TaskDefinitionFactory(text -> text, defaults, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of());
+        TaskDefinitionFactory factory = new TaskDefinitionFactory(
+                text -> text, defaults, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of());
 
-        TaskWarnings.check(Shipping.class, factory.definitions("shipping", Shipping.class).values());
+        TaskWarnings.check(
+                Shipping.class, factory.definitions("shipping", Shipping.class).values());
 
         assertThat(output)
                 .contains("'one'", "'array'", "'nested'", "Pass the id")

@@ -29,6 +29,12 @@ public abstract class SampleContext {
     public static class PriceFeed {}
 
     public static class Desk {
+        public void report(LocalDate day) {}
+
+        public void settleShard(int shard) {}
+
+        public void value(Contract contract) {}
+
         public Trade book(Order order) {
             throw new UnsupportedOperationException();
         }
@@ -38,6 +44,10 @@ public abstract class SampleContext {
         public Report nightly(LocalDate day) {
             return new Report(day);
         }
+    }
+
+    public interface Billing {
+        void bill(long customer, LocalDate day);
     }
 
     public interface Invoices {
@@ -81,6 +91,7 @@ public abstract class SampleContext {
     }
 
     protected Desk desk;
+    protected Desk self;
     protected JdbcTemplate jdbc;
     protected JdbcFence fence;
     protected Ledger ledger;

@@ -108,7 +108,8 @@ class SpringBatchGuideTest {
                             .resource(new ByteArrayResource("a\nb\nc".getBytes(StandardCharsets.UTF_8)))
                             .lineMapper((line, number) -> line)
                             .build())
-                    .writer(chunk -> chunk.forEach(line -> write(line, cluster.self().id())))
+                    .writer(chunk ->
+                            chunk.forEach(line -> write(line, cluster.self().id())))
                     .build();
             return new JobBuilder("import", repository).start(step).build();
         }

@@ -7,6 +7,7 @@ import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Retry;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Profile;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -21,10 +22,12 @@ public class Deliveries {
 
     private final HaCluster cluster;
     private final HaTasks tasks;
+    private final Deliveries self;
 
-    Deliveries(HaCluster cluster, HaTasks tasks) {
+    Deliveries(HaCluster cluster, HaTasks tasks, @Lazy Deliveries self) {
         this.cluster = cluster;
         this.tasks = tasks;
+        this.self = self;
     }
 
     @HaTask(
@@ -39,7 +42,7 @@ public class Deliveries {
     /** Submits a delivery and returns the task id. */
     @PostMapping("/deliveries/{article}")
     public String submit(@PathVariable String article, @RequestParam(defaultValue = "PT0S") Duration in) {
-        return tasks.prepare("deliver", new Order(article, 1))
+        return tasks.prepare(() -> self.deliver(new Order(article, 1)))
                 .startAfter(in)
                 .submit()
                 .id();

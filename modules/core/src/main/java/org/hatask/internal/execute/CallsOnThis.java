@@ -46,7 +46,8 @@ final class CallsOnThis extends MethodVisitor implements Opcodes {
         Set<Call> calls = new LinkedHashSet<>();
         ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
             @Override
-            public @Nullable MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
+            public @Nullable MethodVisitor visitMethod(
+                    int access, String name, String descriptor, String generics, String[] exceptions) {
                 // The compiler turns a lambda in the method m into a method such as lambda$m$0.
                 String caller = type.getName() + "." + name.replaceFirst("^lambda\\$(\\w+)\\$.*", "$1");
                 return (access & (ACC_STATIC | ACC_BRIDGE)) != 0
@@ -74,7 +75,9 @@ final class CallsOnThis extends MethodVisitor implements Opcodes {
 
     /** Replaces the operands of a call with its result, and returns whether the first operand was {@code this}. */
     private boolean invoke(String descriptor, int receiverSlots) {
-        int argumentSlots = Arrays.stream(Type.getArgumentTypes(descriptor)).mapToInt(Type::getSize).sum();
+        int argumentSlots = Arrays.stream(Type.getArgumentTypes(descriptor))
+                .mapToInt(Type::getSize)
+                .sum();
         boolean onThis = pop(receiverSlots + argumentSlots);
         push(Type.getReturnType(descriptor).getSize());
         return onThis;

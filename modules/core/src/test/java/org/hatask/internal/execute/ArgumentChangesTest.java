@@ -53,7 +53,8 @@ class ArgumentChangesTest {
 
     @Test
     void theWarningForADurableTaskAdvisesAnId(CapturedOutput output) throws Exception {
-        changes.watch(Tasks.of(Desk.class, "store"), arguments, () -> basket.add("apple")).call();
+        changes.watch(Tasks.of(Desk.class, "store"), arguments, () -> basket.add("apple"))
+                .call();
 
         assertThat(output).contains("Pass an id").doesNotContain("Return the modified value");
     }

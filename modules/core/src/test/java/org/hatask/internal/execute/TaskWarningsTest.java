@@ -84,7 +84,8 @@ class TaskWarningsTest {
 
         Pattern warning = Pattern.compile("(\\w+)\\(\\) calls accept\\(\\) on 'this'.*Task close.*@Lazy");
         assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))
-                .containsExactlyInAnyOrder("plain", "withComputedArgument", "inLambda", "byReference", "inSuperclass", "inInterface");
+                .containsExactlyInAnyOrder(
+                        "plain", "withComputedArgument", "inLambda", "byReference", "inSuperclass", "inInterface");
     }
 
     @ParameterizedTest

@@ -223,6 +223,15 @@ class KotlinClusterTest {
     }
 
     @Test
+    fun `prepare captures calls with value classes and of suspend functions`() {
+        val tasks = bean<HaTasks>()
+        val reserved = tasks.prepare { bean<Catalog>().reserve(BookId(7), listOf("a")) }.submit()
+        val ordered = tasks.prepare { runBlocking { bean<Desk>().order(Isbn("x")) } }.submit()
+        same(tasks.result(reserved.id(), Lookup::class.java).get(), Found("7"))
+        same(tasks.result(ordered.id(), Book::class.java).get(), Book(BookId(1), Isbn("x")))
+    }
+
+    @Test
     fun `a durable suspend function returns its result, also on an event loop`() = withDesk {
         same(order(Isbn("x")), Book(BookId(1), Isbn("x")))
         same(withContext(Schedulers.parallel().asCoroutineDispatcher()) { order(Isbn("y")) }.isbn, Isbn("y"))

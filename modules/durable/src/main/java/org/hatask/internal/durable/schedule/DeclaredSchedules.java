@@ -75,7 +75,10 @@ final class DeclaredSchedules {
 
     void awaitReconciled(Duration atMost) {
         if (!hasReconciled()) {
-            reconciled.copy().completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS).join();
+            reconciled
+                    .copy()
+                    .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
+                    .join();
         }
     }
 
