@@ -8,6 +8,7 @@ import static org.hatask.TaskState.FAILED;
 import static org.hatask.TaskState.SUCCEEDED;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -185,8 +186,6 @@ abstract class CommitBoundaryTest {
                         commit.run();
                     });
                 }),
-                new Case("a lost session", "plain", SUCCEEDED, "a", this::writeAfterLostSession),
-                new Case("a lost session with JPA", "jpa", SUCCEEDED, "a", this::writeAfterLostSession),
                 new Case(
                         "a lost session without a transaction",
                         "supports",
@@ -521,6 +520,16 @@ abstract class CommitBoundaryTest {
 
         assertEnds(id, FAILED, "");
         assertThat(tasks.find(id).orElseThrow().error()).contains("current transaction is aborted");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"plain, jdbc", "jpa, jpa", "none, jdbc"})
+    void aLostSessionIsRepeatedAndRecordedWithTheStatementThatFailed(String task, String manager) {
+        String id = submit(task, () -> in(manager, PROPAGATION_REQUIRED, this::writeAfterLostSession));
+
+        assertEnds(id, SUCCEEDED, "a");
+        assertThat(jdbc.queryForObject("SELECT attempts FROM ha_task_history WHERE id = ?", String.class, id))
+                .contains("INSERT INTO effect");
     }
 
     @ParameterizedTest

@@ -11,7 +11,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.spi.StoreUnavailableException;
 
 /** Recognizes the failures that a lost database connection causes. Classes of optional libraries are given by name. */
-final class DatabaseOutages {
+public final class DatabaseOutages {
 
     /** The prefixes of SQL states. */
     private static final List<String> STATES = List.of(
@@ -38,7 +38,7 @@ final class DatabaseOutages {
 
     private DatabaseOutages() {}
 
-    static boolean caused(Outcome.Failed failed) {
+    public static boolean caused(Outcome.Failed failed) {
         List<SQLException> errors = failed.causes()
                 .filter(SQLException.class::isInstance)
                 .map(SQLException.class::cast)

@@ -45,6 +45,9 @@ public interface Journal {
      */
     default void succeedWithTransaction(Outcome.Succeeded success, Runnable lastCheck) {}
 
+    /** Reports an exception inside a transaction. If the rollback fails too, Spring throws only the exception of the rollback. */
+    default void onFailureInTransaction(Throwable failure) {}
+
     /** Returns the success that a transaction has committed, or null. */
     default Outcome.@Nullable Succeeded committedSuccess() {
         return null;

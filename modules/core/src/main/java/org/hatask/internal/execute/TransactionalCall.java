@@ -32,7 +32,13 @@ final class TransactionalCall {
             throw new IllegalStateException("Task " + attempt.details()
                     + " has already committed its success, so advice cannot call its method again.");
         }
-        Object returned = invocation.proceed();
+        Object returned;
+        try {
+            returned = invocation.proceed();
+        } catch (Exception e) {
+            journal.onFailureInTransaction(e);
+            throw e;
+        }
         requireNotStopped(attempt);
         Outcome.Succeeded success = task.async() && returned instanceof Future<?> future
                 ? successOf(future)

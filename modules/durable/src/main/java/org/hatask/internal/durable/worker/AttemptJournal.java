@@ -13,6 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.springframework.transaction.TransactionSystemException;
+import org.hatask.internal.dispatch.DatabaseOutages;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.JournalStore.Entry;
@@ -63,6 +65,7 @@ public final class AttemptJournal implements Journal {
 
     private volatile AttemptCommit.@Nullable Success success;
     private volatile @Nullable RuntimeException writeFailure;
+    private volatile @Nullable Throwable failureInTransaction;
 
     AttemptJournal(
             ClaimedTask claimed, ChangeWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
@@ -138,20 +141,34 @@ public final class AttemptJournal implements Journal {
             commit.write();
         } catch (RuntimeException e) {
             writeFailure = e;
+            onFailureInTransaction(e);
             throw e;
         }
     }
 
-    /** Removes the exceptions that Hibernate and Spring put around a failed write, because their messages and types hide the cause. */
+    @Override
+    public void onFailureInTransaction(Throwable failure) {
+        failureInTransaction = failure;
+    }
+
+    /** Returns the real cause where Spring or Hibernate has wrapped a failed write, or reports only the rollback on a lost connection. */
     @Nullable
-    Outcome unwrapWriteFailure(@Nullable Outcome outcome) {
-        RuntimeException cause = writeFailure;
-        return cause != null
-                        && outcome instanceof Outcome.Failed failed
-                        && failed.error() instanceof NestedRuntimeException
-                        && failed.causes().anyMatch(cause::equals)
-                ? Outcome.Failed.of(cause)
-                : outcome;
+    Outcome withRealCause(@Nullable Outcome outcome) {
+        if (!(outcome instanceof Outcome.Failed failed && failed.error() instanceof NestedRuntimeException)) {
+            return outcome;
+        }
+        RuntimeException wrapped = writeFailure;
+        if (wrapped != null && failed.causes().anyMatch(wrapped::equals)) {
+            return Outcome.Failed.of(wrapped);
+        }
+        Throwable first = failed.error() instanceof TransactionSystemException rollback
+                ? rollback.getApplicationException()
+                : null;
+        return Optional.ofNullable(first != null ? first : failureInTransaction)
+                .filter(hidden -> DatabaseOutages.caused(failed) && failed.causes().noneMatch(hidden::equals))
+                .map(Outcome.Failed::of)
+                .filter(DatabaseOutages::caused)
+                .orElse(failed);
     }
 
     private void onCompletion(AttemptCommit commit, boolean committed) {

@@ -258,7 +258,7 @@ public final class AttemptRunner {
                 return;
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.unwrapWriteFailure(result), error);
+            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.withRealCause(result), error);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,
