@@ -35,6 +35,8 @@ final class AllowedClasses {
 
     private static final Pattern CLASS_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-]{1,300}");
 
+    private static final Pattern SHORT_NAME = Pattern.compile("\\w{1,300}");
+
     private static final String PROBLEM_DETAIL = "org.springframework.http.ProblemDetail";
 
     /** Data classes that common exceptions and library interfaces need, with their nested classes. Their fields are restricted. */
@@ -175,6 +177,12 @@ final class AllowedClasses {
         }
         JdkType known = JdkTypes.byName(name);
         Class<?> permitted = position.findByShortName(name);
+        if (permitted == null
+                && position.declared().raw().isSealed()
+                && SHORT_NAME.matcher(name).matches()) {
+            throw new ValueCodecException(
+                    "has the class " + name + ", which is no subtype of " + position + " in this version");
+        }
         Class<?> type = known != null
                 ? known.key()
                 : load(position, permitted == null ? name : permitted.getName(), restricted);

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ValueTree {
 
+    /** Kotlin's empty collections are written as objects without fields. The tree has their counterparts in the JDK. */
+    private static final Map<String, String> EMPTY_COLLECTIONS = Map.of(
+            "kotlin.collections.EmptyList", "java.util.List.of", "kotlin.collections.EmptySet", "java.util.Set.of");
+
     private final JsonFactory factory;
     private final ValuePosition anyValue;
     private final List<Object> nodesByNumber = new ArrayList<>();
@@ -84,11 +88,13 @@ final class ValueTree {
                 nodesByNumber.set(number, nodesByNumber.get(json.getIntValue()));
                 sharedNodes.add(nodesByNumber.get(number));
             } else if (name.equals(StateWriter.TYPE)) {
-                members.put(name, StateReader.readTypeName(json, typeNames));
+                String type = StateReader.readTypeName(json, typeNames);
+                members.put(name, type);
+                if (EMPTY_COLLECTIONS.containsKey(type)) {
+                    replaceWithList(number, EMPTY_COLLECTIONS.get(type));
+                }
             } else if (members.get(StateWriter.TYPE) instanceof String type && isPlainCollection(type)) {
-                List<@Nullable Object> list = new ArrayList<>();
-                nodesByNumber.set(number, list);
-                collectionTypes.put(list, type);
+                List<@Nullable Object> list = replaceWithList(number, type);
                 readList(json, list);
                 if (type.startsWith(JdkContainers.VIEW) && list.remove(0) instanceof List<?> content) {
                     // Moves the elements, so that forged references cannot multiply them.
@@ -100,6 +106,13 @@ final class ValueTree {
             }
         }
         return nodesByNumber.get(number);
+    }
+
+    private List<@Nullable Object> replaceWithList(int number, String type) {
+        List<@Nullable Object> list = new ArrayList<>();
+        nodesByNumber.set(number, list);
+        collectionTypes.put(list, type);
+        return list;
     }
 
     private static boolean isPlainCollection(String name) {

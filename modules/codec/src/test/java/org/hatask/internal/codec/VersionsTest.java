@@ -163,7 +163,7 @@ class VersionsTest {
 
     @Test
     void aNewSubtypeIsNotMistakenForOneWithTheSameFields() {
-        assertUnreadable(new After.Refunded<>(1), After.class, Before.class, "has the class Refunded");
+        assertUnreadable(new After.Refunded<>(1), After.class, Before.class, "Refunded, which is no subtype");
     }
 
     @Test

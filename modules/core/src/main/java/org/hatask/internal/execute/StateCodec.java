@@ -47,9 +47,6 @@ public final class StateCodec implements ArgumentCodec {
     /** Matches a class name of any JVM language. */
     private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
 
-    private static final String REMEDY =
-            ". Run a version that can read the value, or convert it in a TaskMigration bean";
-
     private static final JsonFactory JSON = new JsonFactory();
 
     private final StateFormat format;
@@ -131,23 +128,26 @@ public final class StateCodec implements ArgumentCodec {
         try {
             return values.read(json, null);
         } catch (ValueCodecException e) {
-            String event =
-                    "The " + kind.name().toLowerCase(Locale.ROOT) + " of task " + task + " cannot be deserialized: ";
+            if (!migrations.iterator().hasNext()) {
+                throw unreadable(task, kind, e.getMessage(), e);
+            }
             try {
-                if (migrations.iterator().hasNext()) {
-                    return values.readMigrated(json, tree -> migrate(task, kind, tree));
-                }
+                return values.readMigrated(json, tree -> migrate(task, kind, tree));
             } catch (ValueCodecException remaining) {
-                throw new CodecException(event + remaining.getMessage() + REMEDY, remaining);
+                throw unreadable(task, kind, remaining.getMessage(), remaining);
             } catch (RuntimeException failure) {
                 // The message of the failure may contain data.
-                throw new CodecException(
-                        event + e.getMessage() + ", and the migration threw "
-                                + failure.getClass().getName() + REMEDY,
-                        failure);
+                String type = failure.getClass().getName();
+                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type, failure);
             }
-            throw new CodecException(event + e.getMessage() + REMEDY, e);
         }
+    }
+
+    private static CodecException unreadable(String task, Kind kind, String reason, Exception cause) {
+        return new CodecException(
+                "The " + kind.name().toLowerCase(Locale.ROOT) + " of task " + task + " cannot be deserialized: "
+                        + reason + ". Run a version that can read the value, or convert it in a TaskMigration bean",
+                cause);
     }
 
     private Map<String, @Nullable Object> migrate(String task, Kind kind, Map<String, @Nullable Object> stored) {

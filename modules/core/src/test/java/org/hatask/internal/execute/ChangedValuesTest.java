@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import kotlin.KotlinVersion;
+import kotlin.collections.CollectionsKt;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TaskResultException;
@@ -128,6 +129,8 @@ class ChangedValuesTest {
                 List.of(List.of("a", "a"), new ArrayList<>(List.of("a")), Collections.singletonList("a"))) {
             assertThat(call("order", "exactOrder", 19.99, tags)).containsExactly(new BigDecimal("19.99"), Set.of("a"));
         }
+        assertThat(call("order", "exactOrder", 19.99, CollectionsKt.emptyList()))
+                .endsWith(Set.of());
     }
 
     @Test

@@ -13,9 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import org.springframework.transaction.TransactionSystemException;
-import org.hatask.internal.dispatch.DatabaseOutages;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.dispatch.DatabaseOutages;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -31,6 +30,7 @@ import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.core.NestedRuntimeException;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -165,7 +165,8 @@ public final class AttemptJournal implements Journal {
                 ? rollback.getApplicationException()
                 : null;
         return Optional.ofNullable(first != null ? first : failureInTransaction)
-                .filter(hidden -> DatabaseOutages.caused(failed) && failed.causes().noneMatch(hidden::equals))
+                .filter(hidden ->
+                        DatabaseOutages.caused(failed) && failed.causes().noneMatch(hidden::equals))
                 .map(Outcome.Failed::of)
                 .filter(DatabaseOutages::caused)
                 .orElse(failed);
