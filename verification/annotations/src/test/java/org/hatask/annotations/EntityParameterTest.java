@@ -2,7 +2,8 @@ package org.hatask.annotations;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Path;
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -20,18 +21,22 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 @ExtendWith(OutputCaptureExtension.class)
 class EntityParameterTest {
 
+    @Entity(name = "Parcel")
+    static class Parcel {
+        @Id
+        long id;
+    }
+
+    interface Tree extends Iterable<Tree> {}
+
     static class Shipping {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void ship(
-                long id,
-                Path recursiveType,
-                Purchase one,
-                Purchase[] array,
-                Map<String, List<? extends Purchase>> nested) {}
+                long id, Tree recursiveType, Parcel one, Parcel[] array, Map<String, List<? extends Parcel>> nested) {}
 
         @HaTask
-        public void price(Purchase direct) {}
+        public void price(Parcel direct) {}
     }
 
     @Test
