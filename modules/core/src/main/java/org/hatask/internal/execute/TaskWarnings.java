@@ -5,7 +5,6 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
@@ -24,6 +23,9 @@ public final class TaskWarnings {
 
     private static final Logger log = LoggerFactory.getLogger(TaskWarnings.class);
 
+    /** Ends the search in a type that contains itself, such as {@code JsonNode}. */
+    private static final int MAX_NESTING = 4;
+
     private TaskWarnings() {}
 
     /** Logs the warnings for the tasks of one bean. */
@@ -38,7 +40,7 @@ public final class TaskWarnings {
 
     private static void warnOfEntities(TaskDefinition task) {
         for (int i = 0; i < task.parameterTypes().size(); i++) {
-            if (holdsEntity(ResolvableType.forType(task.parameterTypes().get(i)), new HashSet<>())) {
+            if (holdsEntity(ResolvableType.forType(task.parameterTypes().get(i)), 0)) {
                 log.warn(
                         "Durable task {} takes a JPA entity in its parameter '{}'. The task gets a copy from the time of"
                                 + " the submission, and saving that copy overwrites later changes. Pass the id, and load"
@@ -49,15 +51,15 @@ public final class TaskWarnings {
         }
     }
 
-    private static boolean holdsEntity(ResolvableType type, Set<ResolvableType> visited) {
-        if (type.resolve() == null || !visited.add(type)) {
+    private static boolean holdsEntity(ResolvableType type, int depth) {
+        if (type.resolve() == null || depth > MAX_NESTING) {
             return false;
         }
         Stream<ResolvableType> elements = Stream.of(Iterable.class, Map.class, Optional.class)
                 .flatMap(container -> Arrays.stream(type.as(container).getGenerics()));
         return MergedAnnotations.from(type.toClass()).isPresent("jakarta.persistence.Entity")
-                || holdsEntity(type.getComponentType(), visited)
-                || elements.anyMatch(element -> holdsEntity(element, visited));
+                || holdsEntity(type.getComponentType(), depth + 1)
+                || elements.anyMatch(element -> holdsEntity(element, depth + 1));
     }
 
     private static void warnOfCallsOnThis(Class<?> beanClass, Collection<TaskDefinition> tasks) throws IOException {
