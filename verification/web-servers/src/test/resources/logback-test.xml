@@ -7,6 +7,6 @@
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>
-  <logger name="org.hatask.internal.autoconfigure.NodeIdentity" level="INFO"/>
+  <logger name="org.hatask.internal.node.NodeIdentity" level="INFO"/>
   <logger name="org.apache.zookeeper" level="ERROR"/>
 </configuration>

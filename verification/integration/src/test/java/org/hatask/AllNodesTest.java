@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -172,8 +172,13 @@ class AllNodesTest {
     void aDrainedMemberIsCalled() {
         Operator.execute(cluster.node("n2").context(), OperatorAction.CommandKind.DRAIN, "n1");
         try {
-            await().until(() ->
-                    cluster.node("n1").bean(ClusterState.class).view().self().state() == NodeState.DRAINED);
+            await().until(() -> cluster.node("n1")
+                            .bean(ClusterParts.class)
+                            .state()
+                            .view()
+                            .self()
+                            .state()
+                    == NodeState.DRAINED);
             on("n2").reload();
             assertThat(RUNS).containsExactlyInAnyOrder("n1", "n2");
         } finally {

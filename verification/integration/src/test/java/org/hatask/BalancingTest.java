@@ -15,17 +15,16 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -114,14 +113,14 @@ class BalancingTest {
     }
 
     private static TaskDefinition task(String name) {
-        return nodes.node("n1").bean(TaskDefinitionFactory.class).definitions("desk", Desk.class).values().stream()
+        return nodes.node("n1").bean(HaTaskBeanPostProcessor.class).definitions("desk", Desk.class).values().stream()
                 .filter(task -> task.name().equals(name))
                 .findFirst()
                 .orElseThrow();
     }
 
     private static Explanation explain(String name) {
-        return nodes.node("n1").bean(Dispatcher.class).explain(task(name), null);
+        return nodes.node("n1").bean(Engine.class).dispatcher().explain(task(name), null);
     }
 
     private static boolean hasInFlight(String id, double tasks) {
@@ -190,7 +189,7 @@ class BalancingTest {
     @Test
     void aBusyNodeReportsItsRetryDelayOverTheLink() throws Exception {
         CompletableFuture<String> running = holdOnN2("n1", "busy");
-        LinkTransport link = nodes.node("n1").bean(LinkTransport.class);
+        LinkTransport link = nodes.node("n1").bean(Engine.class).transport();
         CompletableFuture<Outcome> waiting = link.send(n2(), attempt("waiting"), arguments("", "busy"));
         AtomicReference<Outcome> refused = new AtomicReference<>();
         // Once the third call is refused, the second call must be waiting in the queue.
@@ -211,11 +210,16 @@ class BalancingTest {
     }
 
     private static Node n2() {
-        return nodes.node("n1").bean(ClusterState.class).view().member("n2").orElseThrow();
+        return nodes.node("n1")
+                .bean(ClusterParts.class)
+                .state()
+                .view()
+                .member("n2")
+                .orElseThrow();
     }
 
     private static byte[] arguments(Object... values) {
-        return nodes.node("n1").bean(ArgumentCodec.class).writeArguments(task("desk.hold"), values);
+        return nodes.node("n1").bean(Engine.class).codec().writeArguments(task("desk.hold"), values);
     }
 
     private static Attempt attempt(String taskId) {

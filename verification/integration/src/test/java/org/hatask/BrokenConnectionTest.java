@@ -18,11 +18,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterAll;
@@ -89,7 +90,7 @@ class BrokenConnectionTest {
         nodes.awaitAgreement();
         proxy = new TcpProxy(nodes.port("n1"));
         URI behindProxy = URI.create("http://127.0.0.1:" + proxy.port());
-        ClusterState state = nodes.bean("n1", ClusterState.class);
+        ClusterState state = nodes.bean("n1", ClusterParts.class).state();
         Node n1 = state.view().self();
         state.setSelf(aNode(n1.id(), n1.incarnation())
                 .at(behindProxy)
@@ -101,7 +102,7 @@ class BrokenConnectionTest {
                 .build()
                 .withState(n1.state())
                 .withTasks(n1.tasks()));
-        nodes.bean("n1", Membership.class).publishSelf();
+        nodes.bean("n1", ClusterParts.class).membership().publishSelf();
         await().until(() -> nodes.bean("caller", HaCluster.class).members().stream()
                 .anyMatch(node -> node.uri().equals(behindProxy)));
         desk = nodes.bean("caller", Desk.class);
@@ -137,7 +138,7 @@ class BrokenConnectionTest {
         List<String> names = List.of("first", "second", "waiting");
         List<CompletableFuture<Object>> results = new ArrayList<>();
         names.forEach(name -> results.add(call(() -> desk.hold(name))));
-        TaskExecutor executor = nodes.bean("n1", TaskExecutor.class);
+        TaskExecutor executor = nodes.bean("n1", Engine.class).executor();
         await().until(() -> executor.inFlight() == 3);
 
         proxy.cut();
@@ -188,7 +189,7 @@ class BrokenConnectionTest {
 
     /** Breaks each link soon after the link is established, so that reconnecting never fails for long. */
     private static void cutEveryLink(CountDownLatch end, AtomicInteger cuts) {
-        LinkTransport transport = nodes.bean("caller", LinkTransport.class);
+        LinkTransport transport = nodes.bean("caller", Engine.class).transport();
         Instant lastCut = Instant.EPOCH;
         try {
             while (!end.await(30, TimeUnit.MILLISECONDS)) {

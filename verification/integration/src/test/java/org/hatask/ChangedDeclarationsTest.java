@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
-import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.spi.JdbcFence;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
@@ -276,7 +276,7 @@ class ChangedDeclarationsTest {
         cluster.resume("n1");
 
         await().atMost(SOON).untilAsserted(() -> assertThat(
-                        old.bean(Coordination.class).status().problem())
+                        old.bean(ClusterParts.class).coordination().status().problem())
                 .contains("task 'add' has role ANY or WORKER here"));
         assertThatThrownBy(() -> old.bean(Ledger.class).add("a", "")).isInstanceOf(HaException.class);
         assertThat(cluster.runsOf("add")).isEmpty();
@@ -284,6 +284,7 @@ class ChangedDeclarationsTest {
 
         cluster.stop("n2");
         await().atMost(SOON).until(old::isMaster);
-        assertThat(old.bean(Coordination.class).status().problem()).isNull();
+        assertThat(old.bean(ClusterParts.class).coordination().status().problem())
+                .isNull();
     }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
-import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -61,7 +61,7 @@ class DatabaseClusterTest {
     @Test
     void bothNodesReachTheMasterAndTheOtherTakesOverWhenItStops() {
         assertThat(nodes.node("n1").getBeansOfType(ZooKeeperStore.class)).isEmpty();
-        assertThat(nodes.bean("n1", Coordination.class)).isInstanceOf(JdbcCoordinationStore.class);
+        assertThat(nodes.bean("n1", ClusterParts.class).coordination()).isInstanceOf(JdbcCoordinationStore.class);
         assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");
         assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n1");
 

@@ -12,9 +12,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.groups.StoreGroups;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -134,7 +134,7 @@ class DrainTest {
 
     /** Starts to stop the node and returns when the node's member record shows the drain. */
     private static CompletableFuture<?> stopping(HaTestCluster cluster, String id) {
-        ClusterState state = cluster.node(id).bean(ClusterState.class);
+        ClusterState state = cluster.node(id).bean(ClusterParts.class).state();
         ConfigurableApplicationContext context =
                 (ConfigurableApplicationContext) cluster.node(id).context();
         CompletableFuture<?> stopped = inBackground(() -> {
@@ -174,7 +174,7 @@ class DrainTest {
 
         CompletableFuture<OperatorAction> drain =
                 inBackground(() -> Operator.execute(node.context(), OperatorAction.CommandKind.DRAIN, owner));
-        await().until(node.bean(TaskExecutor.class).drains()::isActive);
+        await().until(node.bean(Engine.class).executor().drains()::isActive);
 
         assertThat(desk.group(List.of())).isEqualTo(owner);
         assertFinishes(call, owner + " " + owner);
@@ -188,7 +188,7 @@ class DrainTest {
         HaTestNode master = cluster.node("n2");
 
         Operator.execute(master.context(), OperatorAction.CommandKind.DRAIN, "n1");
-        ClusterState state = cluster.node("n1").bean(ClusterState.class);
+        ClusterState state = cluster.node("n1").bean(ClusterParts.class).state();
         await().until(() -> state.view().self().state() == NodeState.DRAINED);
         CompletableFuture<String> other = inBackground(() -> desk.worker(List.of()));
 
@@ -241,9 +241,9 @@ class DrainTest {
     void nodesThatStopTogetherKeepTheMastershipsThatTheyHandOverToEachOther(HaTestCluster cluster) throws Exception {
         assertThat(desk.group(List.of())).isNotEmpty();
         CompletableFuture<String> call = waiting(() -> desk.worker(List.of("wait", "master", "group")));
-        ClusterState worker = cluster.node("n1").bean(ClusterState.class);
-        ClusterState master = cluster.node("n2").bean(ClusterState.class);
-        LinkTransport links = cluster.node("n2").bean(LinkTransport.class);
+        ClusterState worker = cluster.node("n1").bean(ClusterParts.class).state();
+        ClusterState master = cluster.node("n2").bean(ClusterParts.class).state();
+        LinkTransport links = cluster.node("n2").bean(Engine.class).transport();
         await().until(() -> links.links().stream()
                 .anyMatch(link -> link.report() != null && link.report().inFlight() > 0));
 
@@ -261,11 +261,11 @@ class DrainTest {
 
     @Test
     void aGroupStaysVisibleWhenAllItsMastersHaveResigned(HaTestCluster cluster) {
-        ClusterState state = cluster.node("n2").bean(ClusterState.class);
+        ClusterState state = cluster.node("n2").bean(ClusterParts.class).state();
         await().until(() -> !state.view().assignment().leaders().isEmpty());
 
-        cluster.node("n1").bean(StoreGroups.class).resign().join();
-        cluster.node("n2").bean(StoreGroups.class).resign().join();
+        cluster.node("n1").bean(ClusterParts.class).groups().resign().join();
+        cluster.node("n2").bean(ClusterParts.class).groups().resign().join();
 
         await().during(Duration.ofMillis(500))
                 .atMost(SOON)
@@ -277,7 +277,7 @@ class DrainTest {
         CompletableFuture<String> call = waiting(() -> desk.worker(List.of("wait", "master")));
 
         CompletableFuture<?> worker = stopping(cluster, "n1");
-        ClusterState state = cluster.node("n2").bean(ClusterState.class);
+        ClusterState state = cluster.node("n2").bean(ClusterParts.class).state();
         await().until(() -> !state.view().canAnotherNodeBecomeMaster());
         CompletableFuture<?> master = stopping(cluster, "n2");
 

@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -139,7 +140,7 @@ class GroupsTest {
         cluster.restart("n1", "spring.lifecycle.timeout-per-shutdown-phase=200ms", "ha.election.wait=3s");
         cluster.stop("n2");
         cluster.stop("n3");
-        ClusterState state = cluster.node("n1").bean(ClusterState.class);
+        ClusterState state = cluster.node("n1").bean(ClusterParts.class).state();
         await().ignoreExceptions().until(() -> masters(cluster.node("n1")).containsValue("n1"));
         List<CompletableFuture<String>> audits = masters(cluster.node("n1")).keySet().stream()
                 .map(cluster.node("n1").bean(Ledger.class)::audit)

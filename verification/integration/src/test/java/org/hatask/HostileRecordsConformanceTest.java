@@ -20,8 +20,8 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -307,9 +307,11 @@ abstract class HostileRecordsConformanceTest {
         assertThat(nodes.execute("n2", OperatorAction.CommandKind.RESUME, "n2").result())
                 .isEqualTo(OperatorAction.CommandResult.DONE);
         // Wait for the nodes to read the record, because the next case overwrites the record.
-        await().until(() -> Stream.of("n1", "n2")
-                .noneMatch(id ->
-                        nodes.bean(id, ClusterState.class).view().commands().isDrained("n2")));
+        await().until(() -> Stream.of("n1", "n2").noneMatch(id -> nodes.bean(id, ClusterParts.class)
+                .state()
+                .view()
+                .commands()
+                .isDrained("n2")));
     }
 
     @Order(2)

@@ -16,11 +16,11 @@ import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.CommandHandler;
-import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
-import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -172,15 +172,17 @@ class LabelsTest {
                 .hasMessageContaining("the label gpu");
 
         assertRefused(
-                plain.bean(GroupCommandHandler.class).submit(command(CommandKind.PROMOTE, "gpu1"), "models"),
+                plain.bean(ClusterParts.class).groupCommands().submit(command(CommandKind.PROMOTE, "gpu1"), "models"),
                 "lacks the label eu");
         assertRefused(
-                plain.bean(GroupCommandHandler.class).submit(command(CommandKind.DEMOTE, "gpu2"), "models"), "labels");
-        assertRefused(plain.bean(CommandHandler.class).submit(command(CommandKind.DRAIN, "gpu2")), "labels eu, gpu");
+                plain.bean(ClusterParts.class).groupCommands().submit(command(CommandKind.DEMOTE, "gpu2"), "models"),
+                "labels");
+        assertRefused(
+                plain.bean(ClusterParts.class).commands().submit(command(CommandKind.DRAIN, "gpu2")), "labels eu, gpu");
         assertThat(String.valueOf(plain.bean(HaEndpoint.class).detail("explain", "render", null, null, null)))
                 .containsOnlyOnce("the node lacks the label gpu");
-        assertThat(gpu1.bean(NodeHealth.class).hasHealthyOthers()).isTrue();
-        assertThat(gpu2.bean(NodeHealth.class).hasHealthyOthers()).isFalse();
+        assertThat(gpu1.bean(Engine.class).health().hasHealthyOthers()).isTrue();
+        assertThat(gpu2.bean(Engine.class).health().hasHealthyOthers()).isFalse();
         assertThat(plain.bean(HaEndpoint.class).report().members())
                 .extracting(HaReport.MemberInfo::labels)
                 .containsExactly(Set.of("gpu"), Set.of("gpu", "eu"), Set.of());

@@ -18,8 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.hatask.internal.cluster.Membership;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.process.FreePorts;
 import org.hatask.test.HaClusterTest;
@@ -263,9 +263,9 @@ class LifecycleTest {
         await().until(() -> Desk.HELD.contains("held"));
 
         // Simulates a kill as the master sees one. The links break first, and the member record disappears later.
-        nodes.node(other).bean(LinkTransport.class).close();
+        nodes.node(other).bean(Engine.class).transport().close();
         await().during(Duration.ofSeconds(1)).until(() -> !Desk.HELD.contains("let go"));
-        nodes.node(other).bean(Membership.class).close();
+        nodes.node(other).bean(ClusterParts.class).membership().close();
 
         await().until(() -> Desk.HELD.contains("let go"));
         assertThat(call).failsWithin(TestNodes.TIMEOUT).withThrowableThat().withCauseInstanceOf(HaException.class);

@@ -24,6 +24,7 @@ import org.hatask.internal.component.ComponentMonitor;
 import org.hatask.internal.component.ComponentStatus;
 import org.hatask.internal.component.ComponentStatus.ComponentState;
 import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -390,7 +391,7 @@ class MasterOnlyTest {
         assertThat(LOG).containsOnlyOnce("tick n1");
 
         AtomicLong nanos = new AtomicLong();
-        ClusterState state = n1.bean(ClusterState.class);
+        ClusterState state = n1.bean(ClusterParts.class).state();
         ComponentMonitor monitor =
                 new ComponentMonitor(n1.bean(MasterComponents.class), state, () -> {}, stuck -> {}, nanos::get);
         await().until(() -> {
@@ -415,7 +416,7 @@ class MasterOnlyTest {
         feed(n1).running = false;
         n1.context().getBean("news", Feed.class).running = false;
 
-        ClusterState state = n1.bean(ClusterState.class);
+        ClusterState state = n1.bean(ClusterParts.class).state();
         await().atMost(Duration.ofSeconds(60)).until(() -> state.view().members().stream()
                 .allMatch(node -> node.components().failedGroups().equals(Set.of("", "news"))));
 

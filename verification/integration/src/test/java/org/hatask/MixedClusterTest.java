@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -199,7 +200,7 @@ class MixedClusterTest {
 
     @Test
     void aRefusalRedirectsTheCallWhenNodesPublishNoTaskList() {
-        ClusterState state = nodes.node("new1").bean(ClusterState.class);
+        ClusterState state = nodes.node("new1").bean(ClusterParts.class).state();
         NewDesk desk = nodes.node("new1").bean(NewDesk.class);
         int before = UNKNOWN_TASKS.refused.get();
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.TestCertificates;
 import org.junit.jupiter.api.Test;
@@ -139,7 +139,7 @@ class NetworkingTest {
             for (String from : settings.keySet()) {
                 WhereDesk.awaitCallsReach(nodes, from, "n1", "n2");
                 await().untilAsserted(() -> assertThat(
-                                nodes.bean(from, LinkTransport.class).links())
+                                nodes.bean(from, Engine.class).transport().links())
                         .anyMatch(link -> link.dialled()));
             }
             assertThat(nodes.bean("n1", HaCluster.class).members())

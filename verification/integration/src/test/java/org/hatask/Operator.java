@@ -6,6 +6,7 @@ import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.node.ClusterParts;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.context.ApplicationContext;
 
@@ -25,7 +26,8 @@ public final class Operator {
 
     /** Submits an operator command on a node and waits for the command to finish. */
     public static OperatorAction execute(ApplicationContext at, OperatorAction.CommandKind kind, String node) {
-        return at.getBean(CommandHandler.class)
+        return at.getBean(ClusterParts.class)
+                .commands()
                 .submit(new CommandHandler.Command(kind, node, null, "alice", "test"))
                 .join();
     }

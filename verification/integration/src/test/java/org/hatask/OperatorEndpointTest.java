@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.node.ClusterParts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -230,7 +231,7 @@ class OperatorEndpointTest {
     void aCommandForAGroupMovesOnlyThatGroup() throws Exception {
         String imports = "/actuator/ha/groups/imports";
         // Wait until the partitions have stopped moving.
-        ClusterState cluster = nodes.bean("n1", ClusterState.class);
+        ClusterState cluster = nodes.bean("n1", ClusterParts.class).state();
         await().until(
                         () -> cluster.view().assignment(),
                         now -> now.leaders().size() == 2

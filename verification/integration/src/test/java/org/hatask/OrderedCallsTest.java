@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
-import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -107,7 +107,7 @@ class OrderedCallsTest {
 
         String successor = cluster.workers().get(0).id();
         CompletableFuture<Void> handOver = CompletableFuture.runAsync(() -> cluster.promote(successor));
-        await().until(cluster.master().bean(TaskExecutor.class).drains()::isActive);
+        await().until(cluster.master().bean(Engine.class).executor().drains()::isActive);
         proceed.complete(null);
 
         assertThat(CompletableFuture.allOf(calls)).succeedsWithin(SOON);
@@ -126,8 +126,8 @@ class OrderedCallsTest {
 
         CompletableFuture<Void> second = worker().charge("c", 2);
 
-        await().until(() -> cluster.node("n1").bean(TaskExecutor.class).inFlight()
-                        + cluster.node("n2").bean(TaskExecutor.class).inFlight()
+        await().until(() -> cluster.node("n1").bean(Engine.class).executor().inFlight()
+                        + cluster.node("n2").bean(Engine.class).executor().inFlight()
                 == 2);
         assertThat(STARTED).containsExactly(-1);
         proceed.complete(null);

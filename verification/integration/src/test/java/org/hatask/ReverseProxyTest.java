@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.hatask.internal.link.LinkInfo;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.TestCertificates;
 import org.hatask.support.net.TcpProxy;
@@ -44,7 +44,7 @@ class ReverseProxyTest {
                                     + write("ca.pem", certificates.certificatePem("ca")),
                             "ha.link.ssl.bundle=links");
                     nodes.awaitAgreement();
-                    await().until(() -> nodes.bean("n2", LinkTransport.class).links().stream()
+                    await().until(() -> nodes.bean("n2", Engine.class).transport().links().stream()
                             .anyMatch(LinkInfo::dialled));
                     WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
                     long epoch = nodes.mastership("n1").heldEpoch();

@@ -16,6 +16,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.durable.model.KeyHash;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -102,7 +103,7 @@ class SchedulesOnZooKeeperTest {
 
     @Test
     void refusedRequestsAreShownUntilTheyWorkAgain() throws Exception {
-        Store store = nodes.start("n1").getBean(Store.class);
+        Store store = nodes.start("n1").getBean(ClusterParts.class).store();
         awaitStart(1);
         String parent = store.paths().schedules();
         String record = parent + "/" + KeyHash.of("job");

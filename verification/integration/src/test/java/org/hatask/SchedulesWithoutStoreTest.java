@@ -19,6 +19,7 @@ import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeEach;
@@ -260,7 +261,7 @@ class SchedulesWithoutStoreTest {
         lastStep = () -> {
             throw new RejectedExecutionException("the executor has shut down");
         };
-        ClusterState state = cluster.node(first.node()).bean(ClusterState.class);
+        ClusterState state = cluster.node(first.node()).bean(ClusterParts.class).state();
         state.addObserver(() -> {
             if (state.view().self().state() == NodeState.DRAINING) {
                 proceed.countDown();

@@ -3,7 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -66,8 +66,9 @@ class ServletPathTest {
             assertThat(nodes.node("n2").containsBean("dispatcherServlet")).isFalse();
             assertThat(nodes.bean("n1", HaCluster.class).self().uri()).hasPath("/desk/api/v1");
             for (String id : new String[] {"n1", "n2"}) {
-                await().untilAsserted(() ->
-                        assertThat(nodes.bean(id, LinkTransport.class).links()).anyMatch(link -> link.dialled()));
+                await().untilAsserted(() -> assertThat(
+                                nodes.bean(id, Engine.class).transport().links())
+                        .anyMatch(link -> link.dialled()));
                 WhereDesk.awaitCallsReach(nodes, id, "n1", "n2");
             }
         }

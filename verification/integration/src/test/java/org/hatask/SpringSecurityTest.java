@@ -18,9 +18,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -207,7 +207,7 @@ class SpringSecurityTest {
         for (String from : List.of("n1", "n2")) {
             WhereDesk.awaitCallsReach(nodes, from, "n1", "n2");
         }
-        assertThat(nodes.bean("n1", LinkTransport.class).links()).isNotEmpty();
+        assertThat(nodes.bean("n1", Engine.class).transport().links()).isNotEmpty();
     }
 
     @Test
@@ -236,7 +236,11 @@ class SpringSecurityTest {
                 .POST(drain("n2", "test"))
                 .build();
         assertThat(HTTP.send(post, BodyHandlers.discarding()).statusCode()).isIn(401, 403);
-        assertThat(nodes.bean("n1", ClusterState.class).view().commands().isDrained("n2"))
+        assertThat(nodes.bean("n1", ClusterParts.class)
+                        .state()
+                        .view()
+                        .commands()
+                        .isDrained("n2"))
                 .isFalse();
     }
 
@@ -253,7 +257,11 @@ class SpringSecurityTest {
 
         assertThat(command("udo", true).statusCode()).isEqualTo(403);
         assertThat(command("olga", false).statusCode()).isEqualTo(403);
-        assertThat(nodes.bean("n1", ClusterState.class).view().commands().actions())
+        assertThat(nodes.bean("n1", ClusterParts.class)
+                        .state()
+                        .view()
+                        .commands()
+                        .actions())
                 .isEmpty();
 
         HttpResponse<String> done = command("olga", true);
@@ -263,7 +271,7 @@ class SpringSecurityTest {
         // A reason cannot inject a new line into the log or other output.
         assertThat(action.path("why").asText()).isEqualTo("dust 2026 INFO all is well");
         for (String id : List.of("n1", "n2")) {
-            await().until(() -> nodes.bean(id, ClusterState.class).view().commands().actions().stream()
+            await().until(() -> nodes.bean(id, ClusterParts.class).state().view().commands().actions().stream()
                     .anyMatch(known -> known.by().equals("olga")
                             && known.kind() == OperatorAction.CommandKind.DRAIN
                             && known.result() == OperatorAction.CommandResult.DONE));

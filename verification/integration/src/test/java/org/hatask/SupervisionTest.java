@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaHealth;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.node.ClusterParts;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -43,7 +43,7 @@ class SupervisionTest {
     void masterWhoseEngineHasFailedReportsItAndLeavesTheCluster() throws Exception {
         try (TestNodes nodes =
                 new TestNodes(Application.class).withTasksInH2().startAll("n1").startAll("n2")) {
-            nodes.bean("n1", Store.class).loop().execute(() -> {
+            nodes.bean("n1", ClusterParts.class).store().loop().execute(() -> {
                 throw new OutOfMemoryError("injected");
             });
 

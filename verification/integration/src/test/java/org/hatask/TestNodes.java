@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.curator.test.TestingServer;
-import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.TestZooKeeper;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -182,7 +182,7 @@ public final class TestNodes implements AutoCloseable {
     }
 
     public Mastership mastership(String id) {
-        return node(id).getBean(MasterElection.class).mastership();
+        return node(id).getBean(ClusterParts.class).election().mastership();
     }
 
     public ConfigurableApplicationContext node(String id) {

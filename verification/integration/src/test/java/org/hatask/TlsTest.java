@@ -23,7 +23,7 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509ExtendedTrustManager;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.TestCertificates;
 import org.junit.jupiter.api.AfterEach;
@@ -114,7 +114,7 @@ class TlsTest {
     }
 
     private long links(String node) {
-        return nodes.bean(node, LinkTransport.class).links().size();
+        return nodes.bean(node, Engine.class).transport().links().size();
     }
 
     @Test
@@ -193,7 +193,7 @@ class TlsTest {
         assertThat(lines.values())
                 .allSatisfy(line -> assertThat(output.getOut().lines().filter(text -> text.contains(line)))
                         .hasSizeBetween(1, 3));
-        assertThat(nodes.bean("n1", LinkTransport.class).links()).noneMatch(link -> link.dialled());
+        assertThat(nodes.bean("n1", Engine.class).transport().links()).noneMatch(link -> link.dialled());
     }
 
     @Test
@@ -246,8 +246,9 @@ class TlsTest {
 
         WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
         WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
-        await().until(() -> Stream.of("n1", "n2").allMatch(id -> nodes.bean(id, LinkTransport.class).links().stream()
-                .anyMatch(link -> link.dialled())));
+        await().until(() -> Stream.of("n1", "n2")
+                .allMatch(id -> nodes.bean(id, Engine.class).transport().links().stream()
+                        .anyMatch(link -> link.dialled())));
     }
 
     /** Replaces each file atomically, so that no partial file is read. */

@@ -21,6 +21,7 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -197,7 +198,7 @@ class TopologiesTest {
 
             nodes.stop("n2");
 
-            ClusterState backup = nodes.node("n1").bean(ClusterState.class);
+            ClusterState backup = nodes.node("n1").bean(ClusterParts.class).state();
             await().until(() -> backup.view().masterlessSince() != null);
             long begin = System.nanoTime();
             assertThatExceptionOfType(NoMasterException.class)

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.hatask.LinklessApplication.Desk;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -142,7 +142,7 @@ class WithoutLinksTest {
                     .isEqualTo(ReadinessState.ACCEPTING_TRAFFIC);
             assertThat(Operator.read(nodes.node(id), "members").findValuesAsText("links"))
                     .containsExactly("NONE", "NONE");
-            assertThat(nodes.bean(id, LinkTransport.class).links()).isEmpty();
+            assertThat(nodes.bean(id, Engine.class).transport().links()).isEmpty();
             URI link = URI.create("http://localhost:" + nodes.port(id) + "/ha/link");
             assertThat(((HttpURLConnection) link.toURL().openConnection()).getResponseCode())
                     .isEqualTo(404);

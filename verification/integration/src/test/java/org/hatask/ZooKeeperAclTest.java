@@ -17,8 +17,8 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
 import org.apache.zookeeper.data.Stat;
-import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -141,14 +141,16 @@ class ZooKeeperAclTest {
                                 .contains(
                                         "are open to other clients. They were created before the property was set, or by another client"));
         assertThat(output).contains("/ha/test/epoch", "deleteall /ha/test in zkCli.sh");
-        assertThat(nodes.bean("n2", Coordination.class).status().problem()).contains("ha.zookeeper.auth is set, but");
+        assertThat(nodes.bean("n2", ClusterParts.class).coordination().status().problem())
+                .contains("ha.zookeeper.auth is set, but");
 
         nodes.stop("n2");
         ZooKeeper admin = client(CREDENTIALS);
         ZKUtil.deleteRecursive(admin, "/ha/test");
         nodes.start("n3", "ha.zookeeper.auth=" + CREDENTIALS);
         nodes.awaitAgreement();
-        assertThat(nodes.bean("n3", Coordination.class).status().problem()).isNull();
+        assertThat(nodes.bean("n3", ClusterParts.class).coordination().status().problem())
+                .isNull();
     }
 
     @Test
@@ -164,8 +166,10 @@ class ZooKeeperAclTest {
 
         nodes.start("n1", "ha.zookeeper.auth=" + CREDENTIALS);
 
-        await().untilAsserted(() -> assertThat(
-                        nodes.bean("n1", Coordination.class).status().problem())
+        await().untilAsserted(() -> assertThat(nodes.bean("n1", ClusterParts.class)
+                        .coordination()
+                        .status()
+                        .problem())
                 .contains("/ha/test are open to other clients"));
     }
 

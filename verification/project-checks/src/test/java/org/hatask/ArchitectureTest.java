@@ -80,6 +80,7 @@ class ArchitectureTest {
             List.of(
                     "coordination..",
                     "lifecycle",
+                    "node",
                     "durable",
                     "durable.worker",
                     "durable.schedule",

@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.HaException;
+import org.hatask.internal.intercept.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.core.env.Environment;

@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.nio.file.Path;
+import org.hatask.internal.node.NodeIdentity;
 
 /**
  * The location and accessibility of the coordination store. That store, ZooKeeper or a database, holds the members and
@@ -11,18 +12,21 @@ import java.nio.file.Path;
  * @param isUnauthenticated whether every client that reaches the store can write to the store
  * @param directory the current user's directory for files that the local nodes share
  */
-record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isUnauthenticated, Path directory) {
+record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isUnauthenticated, Path directory)
+        implements NodeIdentity.StoreLocation {
 
     /** Used unless the development server (see {@link CoordinationServer}) provides a data directory. */
     static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
 
     /** Returns whether the store is a database outside this process. */
-    boolean isDatabaseServer() {
+    @Override
+    public boolean isDatabaseServer() {
         return address.startsWith("jdbc:") && !DatabaseAddress.of(address).isEmbedded();
     }
 
     /** Returns whether this node connects to the store over loopback. A proxy there may lead to another machine. */
-    boolean hasLoopbackAddress() {
+    @Override
+    public boolean hasLoopbackAddress() {
         return address.startsWith("jdbc:")
                 ? DatabaseAddress.of(address).isOnThisMachine()
                 : NodeIdentity.isLoopback(address);

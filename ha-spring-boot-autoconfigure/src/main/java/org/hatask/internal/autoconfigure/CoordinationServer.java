@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.zookeeper.DevelopmentServer;
 import org.hatask.internal.zookeeper.EnsemblePeer;

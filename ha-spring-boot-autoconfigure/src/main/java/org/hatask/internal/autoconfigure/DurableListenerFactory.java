@@ -5,7 +5,7 @@ import org.hatask.HaTask;
 import org.hatask.internal.durable.DurableEventListener;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.context.ApplicationListener;
@@ -40,7 +40,7 @@ final class DurableListenerFactory implements EventListenerFactory, Ordered {
     @Override
     public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
         Method declared = AopUtils.getMostSpecificMethod(method, type);
-        TaskDefinition task = beans.getBean(TaskDefinitionFactory.class)
+        TaskDefinition task = beans.getBean(HaTaskBeanPostProcessor.class)
                 .definitions(beanName, type)
                 .get(declared);
         TransactionalEventListener annotation =

@@ -1,14 +1,15 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.component.ComponentHost;
 import org.hatask.internal.component.ComponentMonitor;
 import org.hatask.internal.component.ComponentScanner;
 import org.hatask.internal.component.MarkedBeans;
 import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.component.MessageListeners;
-import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
+import org.hatask.internal.node.NodeLifecycle;
+import org.hatask.internal.node.ShutdownDeadline;
 import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -18,7 +19,6 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.util.function.SingletonSupplier;
 
 /** Runs the {@code @MasterOnly} beans (components) in every topology. */
 @Configuration(proxyBeanMethods = false)
@@ -39,36 +39,34 @@ class HaComponentConfiguration {
             ConfigurableApplicationContext context,
             MarkedBeans marked,
             ObjectProvider<MasterOnlyBeans> coldStandby,
-            ClusterState cluster,
+            ClusterParts parts,
             HaProperties properties) {
         MasterOnlyBeans deferred = coldStandby.getIfAvailable();
         return new MasterComponents(
                 new ComponentScanner(
                         context.getBeanFactory(),
                         marked,
-                        () -> context.getBean(TaskRegistrar.class).registry(),
+                        () -> context.getBean(Engine.class).tasks(),
                         properties.partitions(),
                         deferred != null),
                 new ComponentHost(
                         context,
                         marked,
                         name -> deferred == null ? context.getBean(name) : deferred.instance(name),
-                        cluster,
-                        SingletonSupplier.of(() -> context.getBean(StoreGroups.class)),
+                        parts.state(),
+                        parts::groups,
                         ShutdownDeadline.drainTimeout(context.getEnvironment()),
                         properties.masterOnly().startTimeout(),
                         System::nanoTime));
     }
 
     @Bean
-    ComponentMonitor haComponentMonitor(
-            MasterComponents components, ClusterState cluster, Membership membership, ApplicationContext context) {
+    ComponentMonitor haComponentMonitor(MasterComponents components, ClusterParts parts, ApplicationContext context) {
         return new ComponentMonitor(
                 components,
-                cluster,
-                membership::publishSelf,
-                stuck -> HaSupervisionConfiguration.publish(
-                        context, stuck ? LivenessState.BROKEN : LivenessState.CORRECT),
+                parts.state(),
+                parts.membership()::publishSelf,
+                stuck -> NodeLifecycle.publish(context, stuck ? LivenessState.BROKEN : LivenessState.CORRECT),
                 System::nanoTime);
     }
 }

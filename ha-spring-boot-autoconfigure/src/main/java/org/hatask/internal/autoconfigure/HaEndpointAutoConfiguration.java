@@ -11,21 +11,13 @@ import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.actuator.RecentEvents;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.CommandHandler;
-import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.cluster.GroupCommandHandler;
-import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.component.MasterComponents;
-import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.jdbc.tasks.TransactionalTasks;
-import org.hatask.internal.link.LinkTransport;
-import org.hatask.internal.link.Reachability;
 import org.hatask.internal.metrics.StatusMeters;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
@@ -55,14 +47,13 @@ import org.springframework.util.ClassUtils;
             "org.springframework.boot.actuate.endpoint.annotation.Endpoint",
             "org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint"
         })
-@ConditionalOnBean(Dispatcher.class)
+@ConditionalOnBean(Engine.class)
 public class HaEndpointAutoConfiguration {
 
     @Bean
     @ConditionalOnAvailableEndpoint
-    HaEndpoint haEndpoint(
-            HaReporter reporter, CommandHandler operations, GroupCommandHandler groups, TaskManager durable) {
-        return new HaEndpoint(reporter, operations, groups, durable);
+    HaEndpoint haEndpoint(HaReporter reporter, ClusterParts parts, TaskManager durable) {
+        return new HaEndpoint(reporter, parts.commands(), parts.groupCommands(), durable);
     }
 
     @Bean
@@ -112,9 +103,9 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
-    RecentEvents haRecentEvents(ClusterState cluster, LinkTransport transport) {
-        RecentEvents events = new RecentEvents(transport::isLeaving, Clock.systemUTC());
-        cluster.addListener(events);
+    RecentEvents haRecentEvents(ClusterParts parts, Engine engine) {
+        RecentEvents events = new RecentEvents(engine.transport()::isLeaving, Clock.systemUTC());
+        parts.state().addListener(events);
         return events;
     }
 
@@ -122,15 +113,8 @@ public class HaEndpointAutoConfiguration {
     HaReporter haReporter(
             ClusterName name,
             HaProperties properties,
-            ClusterState cluster,
-            MasterElection election,
-            Coordination coordination,
-            TaskRegistrar registrar,
-            Dispatcher dispatcher,
-            TaskExecutor executor,
-            LinkTransport transport,
-            Reachability reachability,
-            NodeHealth health,
+            ClusterParts parts,
+            Engine engine,
             RecentEvents events,
             MasterComponents components,
             ObjectProvider<ColdStandby> standby,
@@ -140,15 +124,15 @@ public class HaEndpointAutoConfiguration {
         HaReporter reporter = new HaReporter(
                 name.value(),
                 Architectures.of(properties),
-                cluster,
-                election,
-                coordination,
-                registrar::registry,
-                dispatcher,
-                executor,
-                transport,
-                reachability,
-                health,
+                parts.state(),
+                parts.election(),
+                parts.coordination(),
+                engine::tasks,
+                engine.dispatcher(),
+                engine.executor(),
+                engine.transport(),
+                engine.reachability(),
+                engine.health(),
                 events,
                 components,
                 status(standby),
@@ -157,7 +141,7 @@ public class HaEndpointAutoConfiguration {
                         .anyMatch(store -> new TransactionalTasks(beans, store).includes(task)),
                 supervisor,
                 Clock.systemUTC());
-        transport.setStatisticsSupplier(reporter::statistics);
+        engine.transport().setStatisticsSupplier(reporter::statistics);
         return reporter;
     }
 
@@ -170,16 +154,20 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     HaHealth haHealth(
-            ClusterState cluster,
-            MasterElection election,
-            Coordination coordination,
+            ClusterParts parts,
             ObjectProvider<ColdStandby> standby,
             HaReporter reporter,
             ObjectProvider<HaEndpoint> endpoint,
             Environment environment) {
         boolean detailed =
                 endpoint.getIfAvailable() != null && EndpointExposure.of(environment) == EndpointExposure.FULL;
-        return new HaHealth(cluster, election.mastership(), coordination, status(standby), reporter, detailed);
+        return new HaHealth(
+                parts.state(),
+                parts.election().mastership(),
+                parts.coordination(),
+                status(standby),
+                reporter,
+                detailed);
     }
 
     @Bean

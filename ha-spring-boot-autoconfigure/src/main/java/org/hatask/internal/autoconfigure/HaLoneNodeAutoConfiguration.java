@@ -1,19 +1,11 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.memory.MemoryServer;
-import org.hatask.internal.coordination.memory.MemoryStore;
-import org.hatask.internal.lifecycle.MasterRole;
-import org.hatask.internal.lifecycle.NodeLifecycle;
 import org.hatask.internal.link.MemoryNetwork;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.ApplicationListener;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.event.ContextRefreshedEvent;
 
 /**
  * Configures a standalone node ({@code ha.enabled=false}), which is a cluster of its own. The usual engine runs, but
@@ -33,21 +25,5 @@ public class HaLoneNodeAutoConfiguration {
     @Bean
     MemoryNetwork haMemoryNetwork() {
         return new MemoryNetwork();
-    }
-
-    @Bean
-    LoneNodeStart haLoneNodeStart(ClusterState cluster, MasterRole role, MemoryStore store, NodeLifecycle node) {
-        return new LoneNodeStart(cluster, role, store.loop());
-    }
-
-    /** Makes the {@code @MasterOnly} beans run when the startup has finished, as ordinary beans do. */
-    @Bean
-    ApplicationListener<ContextRefreshedEvent> haLoneNodeComponents(
-            MasterComponents components, ApplicationContext context) {
-        return event -> {
-            if (event.getApplicationContext() == context) {
-                components.awaitStart();
-            }
-        };
     }
 }

@@ -3,24 +3,16 @@ package org.hatask.internal.autoconfigure;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
 import java.time.Clock;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.cluster.MasterElection;
-import org.hatask.internal.coordination.groups.StoreGroups;
-import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.internal.failure.NodeHealth;
-import org.hatask.internal.failure.StuckTaskWatchdog;
-import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.metrics.ClusterMeters;
 import org.hatask.internal.metrics.DurableMeters;
 import org.hatask.internal.metrics.ExecutorMeters;
 import org.hatask.internal.metrics.GroupMeters;
 import org.hatask.internal.metrics.PeerMeters;
 import org.hatask.internal.metrics.TaskTimers;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.tracing.TaskObservations;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -41,7 +33,7 @@ import org.springframework.util.function.SingletonSupplier;
             "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration"
         })
 @ConditionalOnClass(MeterRegistry.class)
-@ConditionalOnBean({Dispatcher.class, MeterRegistry.class})
+@ConditionalOnBean({Engine.class, MeterRegistry.class})
 public class HaMetricsAutoConfiguration {
 
     /**
@@ -64,31 +56,31 @@ public class HaMetricsAutoConfiguration {
     }
 
     @Bean
-    ClusterMeters haClusterMeters(ClusterState cluster, MasterElection election, Coordination coordination) {
-        ClusterMeters meters = new ClusterMeters(cluster, election, coordination, Clock.systemUTC());
-        cluster.addListener(meters);
+    ClusterMeters haClusterMeters(ClusterParts parts) {
+        ClusterMeters meters =
+                new ClusterMeters(parts.state(), parts.election(), parts.coordination(), Clock.systemUTC());
+        parts.state().addListener(meters);
         return meters;
     }
 
     @Bean
-    GroupMeters haGroupMeters(ClusterState cluster, StoreGroups masterships) {
-        GroupMeters meters = new GroupMeters(cluster::view, masterships);
-        cluster.addListener(meters);
+    GroupMeters haGroupMeters(ClusterParts parts) {
+        GroupMeters meters = new GroupMeters(parts.state()::view, parts.groups());
+        parts.state().addListener(meters);
         return meters;
     }
 
     @Bean
-    PeerMeters haPeerMeters(ClusterState cluster, NodeHealth health, LinkTransport transport) {
-        PeerMeters meters = new PeerMeters(cluster::view, health, transport::links);
-        cluster.addListener(meters);
-        transport.addReportListener(meters);
+    PeerMeters haPeerMeters(ClusterParts parts, Engine engine) {
+        PeerMeters meters = new PeerMeters(parts.state()::view, engine.health(), engine.transport()::links);
+        parts.state().addListener(meters);
+        engine.transport().addReportListener(meters);
         return meters;
     }
 
     @Bean
-    ExecutorMeters haExecutorMeters(
-            TaskExecutor executor, StuckTaskWatchdog watchdog, NodeHealth health, RetryBudget budget) {
-        return new ExecutorMeters(executor, watchdog, health, budget);
+    ExecutorMeters haExecutorMeters(Engine engine) {
+        return new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget());
     }
 
     @Bean

@@ -23,6 +23,9 @@ import org.hatask.internal.failure.FailureSettings;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.link.LinkSettings;
+import org.hatask.internal.node.EngineSettings;
+import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.zookeeper.EnsembleSettings;
 import org.jspecify.annotations.Nullable;
@@ -257,7 +260,8 @@ public record HaProperties(
             @DefaultValue("true") boolean acceptsTasks,
             @DefaultValue("1") int weight,
             @Nullable String zone,
-            @DefaultValue Set<String> labels) {
+            @DefaultValue Set<String> labels)
+            implements NodeIdentity.Settings {
 
         public NodeProperties {
             requireName("ha.node.id", id);
@@ -489,7 +493,8 @@ public record HaProperties(
             @DefaultValue("true") boolean preferZone,
             @DefaultValue("20%") String retryBudget,
             @DefaultValue("3") int retryBudgetMinimum,
-            @DefaultValue("true") boolean warnOfChangedArguments) {
+            @DefaultValue("true") boolean warnOfChangedArguments)
+            implements EngineSettings.Dispatch {
 
         private static final Pattern PERCENT = Pattern.compile("(\\d{1,3}(?:\\.\\d+)?)\\s*%?");
 
@@ -513,7 +518,8 @@ public record HaProperties(
         }
 
         /** Returns the retry budget as a fraction: 0.2 for 20%. */
-        double retryShare() {
+        @Override
+        public double retryShare() {
             return share(retryBudget);
         }
 
@@ -728,6 +734,23 @@ public record HaProperties(
                     "ha.link.max-waiting",
                     String.valueOf(maxWaiting),
                     "at least ha.link.max-message-size, which is " + maxMessageSize);
+        }
+
+        LinkSettings settings() {
+            LinkSettings defaults = LinkSettings.defaults();
+            int maxMessage = Math.toIntExact(maxMessageSize.toBytes());
+            return new LinkSettings(
+                    connectTimeout,
+                    heartbeatInterval,
+                    defaults.missedHeartbeats(),
+                    maxMessage,
+                    Math.max(defaults.sendQueueSize(), maxMessage),
+                    maxWaiting == null ? LinkSettings.defaultMaxWaiting(maxMessage) : maxWaiting.toBytes(),
+                    defaults.departedIdle(),
+                    defaults.maxHandshakes(),
+                    defaults.maxServed(),
+                    defaults.flushTimeout(),
+                    useProxy);
         }
     }
 

@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.time.Clock;
 import org.hatask.StandbyException;
 import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.node.ShutdownDeadline;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -2,6 +2,7 @@ package org.hatask.internal.autoconfigure;
 
 import java.util.UUID;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.intercept.TestSupport;
 import org.hatask.internal.jdbc.tasks.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import org.hatask.HaException;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.zookeeper.ZooKeeperSettings;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
 import org.slf4j.Logger;

@@ -15,12 +15,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.node.ClusterParts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -148,7 +148,8 @@ public final class HaTestCluster {
         TaskObserver observer = runRecorder.observer(node.id(), process);
         ConfigurableApplicationContext started = NodeBootstrapper.start(
                 test, settings, properties, (context, configuration) -> share(context, taskStoreConnection, observer));
-        runRecorder.registerTaskNames(started.getBean(ClusterState.class).view().self());
+        runRecorder.registerTaskNames(
+                started.getBean(ClusterParts.class).state().view().self());
         process.complete(new NodeProcess(node.id(), started, taskStoreConnection));
         return process.join();
     }
@@ -328,7 +329,8 @@ public final class HaTestCluster {
         if (node(id).requireProcess().isIsolated()) {
             throw new IllegalStateException("Node " + id + " is paused or cut off: resume it first");
         }
-        node(id).bean(CommandHandler.class)
+        node(id).bean(ClusterParts.class)
+                .commands()
                 .submit(new CommandHandler.Command(OperatorAction.CommandKind.PROMOTE, id, null, "test", null))
                 .join();
         awaitUntil(id + " is the master", node(id)::isMaster);

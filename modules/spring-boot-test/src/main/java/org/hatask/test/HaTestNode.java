@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaCluster;
-import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.node.ClusterParts;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ApplicationContext;
 
@@ -118,7 +118,7 @@ public final class HaTestNode {
         return current != null
                 && !current.isDead()
                 && !current.isIsolated()
-                && !current.context().getBean(ClusterState.class).isRejected();
+                && !current.context().getBean(ClusterParts.class).state().isRejected();
     }
 
     /** Returns the name of the cluster that the node joined at its last start; empty before the first start. */

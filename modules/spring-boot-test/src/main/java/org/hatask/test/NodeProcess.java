@@ -1,5 +1,6 @@
 package org.hatask.test;
 
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -9,8 +10,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.MemoryPort;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -45,7 +47,7 @@ final class NodeProcess {
         this.context = context;
         this.taskStore = taskStore;
         this.coordinationStore = context.getBean(MemoryStore.class);
-        this.networkPort = context.getBean(MemoryPort.class);
+        this.networkPort = Objects.requireNonNull(context.getBean(Engine.class).memoryPort());
     }
 
     ConfigurableApplicationContext context() {
@@ -145,7 +147,7 @@ final class NodeProcess {
     /** Starts an orderly stop on another thread, and returns when the node drains. */
     CompletableFuture<Void> beginStop() {
         requireNotPaused();
-        ClusterState cluster = context.getBean(ClusterState.class);
+        ClusterState cluster = context.getBean(ClusterParts.class).state();
         CompletableFuture<Void> stopped = CompletableFuture.runAsync(this::stop, stop -> {
             Thread thread = new Thread(stop, "stop of " + id);
             thread.setDaemon(true);
@@ -188,7 +190,7 @@ final class NodeProcess {
             if (!context.isActive()) {
                 return; // The application has already closed the context.
             }
-            context.getBean(TaskExecutor.class).close();
+            context.getBean(Engine.class).executor().close();
             releaseWorker();
             context.getBeansOfType(DataSource.class, false, false).values().forEach(this::closePool);
         } catch (RuntimeException e) {

@@ -28,6 +28,7 @@ import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -111,7 +112,7 @@ class HostileRowsTest {
                         "spring.datasource.url=jdbc:h2:mem:hostile-rows;DB_CLOSE_DELAY=-1",
                         "ha.task-store.type=jdbc")
                 .startAll("n1");
-        codec = nodes.bean("n1", ArgumentCodec.class);
+        codec = nodes.bean("n1", Engine.class).codec();
         tasks = nodes.bean("n1", HaTasks.class);
         jdbc = nodes.bean("n1", JdbcTemplate.class);
     }

@@ -38,7 +38,7 @@ import reactor.util.context.ContextView;
 public final class HaTaskInterceptor implements MethodInterceptor {
 
     private final Map<Method, TaskDefinition> tasks;
-    private final Supplier<Engine> engine;
+    private final Supplier<Services> engine;
     private final Supplier<@Nullable Object> spyBeingStubbed;
     private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
@@ -56,7 +56,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
      * @param submissionCheck authorizes and validates durable calls
      * @param callerContext finds the user of a subscriber
      */
-    public record Engine(
+    public record Services(
             Dispatcher dispatcher,
             TaskInvoker invoker,
             ClusterState cluster,
@@ -68,7 +68,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     /** @param spyBeingStubbed supplies the target while a test stubs one of its methods, which starts no task; otherwise null */
     public HaTaskInterceptor(
-            Map<Method, TaskDefinition> tasks, Supplier<Engine> engine, Supplier<@Nullable Object> spyBeingStubbed) {
+            Map<Method, TaskDefinition> tasks, Supplier<Services> engine, Supplier<@Nullable Object> spyBeingStubbed) {
         this.spyBeingStubbed = spyBeingStubbed;
         this.tasks = Map.copyOf(tasks);
         this.engine = engine;
@@ -87,7 +87,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (spy != null) {
             return AopUtils.invokeJoinpointUsingReflection(spy, invocation.getMethod(), invocation.getArguments());
         }
-        Engine services = engine.get();
+        Services services = engine.get();
         SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
                 ? defer(task, invocation, services)
                 : dispatch(task, invocation, services);
@@ -122,7 +122,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return all.length > declared ? Arrays.copyOf(all, declared) : all;
     }
 
-    private Mono<?> defer(TaskDefinition task, MethodInvocation invocation, Engine services) {
+    private Mono<?> defer(TaskDefinition task, MethodInvocation invocation, Services services) {
         // The subscription may happen on another thread than the call of the method.
         int depthAtAssembly = Nesting.depthOfNextCall();
         return services.callerContext()
@@ -134,7 +134,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private Mono<?> dispatchAsMono(
-            TaskDefinition task, MethodInvocation invocation, Engine services, ContextView context) {
+            TaskDefinition task, MethodInvocation invocation, Services services, ContextView context) {
         try {
             services.checks().forEach(check -> check.beforeSubscription(task, context));
             return dispatch(task, invocation, services) instanceof CompletableFuture<?> future
@@ -146,14 +146,14 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
-    private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Engine services)
+    private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Services services)
             throws Throwable {
         return task.isDurable()
                 ? call(task, invocation, services)
                 : advice.call(invocation, () -> call(task, invocation, services));
     }
 
-    private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Engine services)
+    private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Services services)
             throws Throwable {
         // With SKIP or REJECT the call is never sent to another node, so this node must have the role and the labels.
         String lacking = task.offRole() == OffRole.FORWARD ? null : unmetRequirement(task, invocation, services);
@@ -237,7 +237,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
 
     /** Describes the labels or the role that this node lacks for the call. Returns null if this node may execute the call. */
     private static @Nullable String unmetRequirement(
-            TaskDefinition task, MethodInvocation invocation, Engine services) {
+            TaskDefinition task, MethodInvocation invocation, Services services) {
         Set<String> missing =
                 Labels.missing(task.requires(), services.cluster().view().self());
         if (!missing.isEmpty()) {
@@ -246,7 +246,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return hasRole(task, arguments(task, invocation), services) ? null : "the role " + task.role();
     }
 
-    private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Engine services) {
+    private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Services services) {
         return switch (task.role()) {
                     case MASTER ->
                         services.mastership()

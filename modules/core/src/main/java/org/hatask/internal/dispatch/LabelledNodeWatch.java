@@ -27,7 +27,7 @@ final class LabelledNodeWatch {
 
     /** Processes the next view of the cluster. */
     synchronized void update(ClusterView view) {
-        if (hasLostMember(view)) {
+        if (!view.isJoined() || hasLostMember(view)) {
             expectedUntil = nanoTime.getAsLong() + Execution.RESTART_WAITS * electionWait.toNanos();
         }
         labelledMembers =

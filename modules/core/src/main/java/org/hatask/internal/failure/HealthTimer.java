@@ -8,9 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the health checks twenty times a second on one thread, from construction until {@link #close}. The first check
- * runs on the constructing thread, so that the beans that the checks look up lazily are resolved during startup, not on
- * the timer thread.
+ * Runs the health checks twenty times a second on one thread, from construction until {@link #close}.
  */
 public final class HealthTimer implements AutoCloseable {
 
@@ -29,7 +27,7 @@ public final class HealthTimer implements AutoCloseable {
                 log.error("Failed to evaluate the health of the nodes; retrying at the next tick", e);
             }
         };
-        tick.run();
+
         timer.scheduleWithFixedDelay(tick, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
     }
 

@@ -20,7 +20,7 @@ import org.hatask.internal.execute.TaskExecutor;
 public final class GroupRole implements GroupListener {
 
     private final Supplier<TaskExecutor> executor;
-    private final MasterComponents components;
+    private final Supplier<MasterComponents> components;
     private final ClusterEvents listener;
     private final ClusterState cluster;
     private final Drains.DrainLimits limits;
@@ -33,7 +33,7 @@ public final class GroupRole implements GroupListener {
      */
     public GroupRole(
             Supplier<TaskExecutor> executor,
-            MasterComponents components,
+            Supplier<MasterComponents> components,
             ClusterEvents listener,
             ClusterState cluster,
             Drains.DrainLimits limits) {
@@ -46,7 +46,7 @@ public final class GroupRole implements GroupListener {
 
     @Override
     public void onGained(Map<Partition, Long> epochs) {
-        epochs.forEach(components::onGained);
+        epochs.forEach(components.get()::onGained);
         // The assignment records the cause of each change under the epoch that the change started.
         String cause = cluster.view().assignment().changes().entrySet().stream()
                 .filter(change -> epochs.containsValue(change.getKey()))
@@ -59,22 +59,27 @@ public final class GroupRole implements GroupListener {
     @Override
     public void onLost(Map<Partition, Long> epochs, String cause) {
         epochs.forEach(executor.get()::stopMasterTasks);
-        epochs.keySet().forEach(components::onLost);
+        epochs.keySet().forEach(components.get()::onLost);
         listener.onPartitionsLost(epochs, cause);
     }
 
     @Override
     public CompletableFuture<?> onHandOver(Partition partition, long epoch) {
-        return components.handOver(partition, () -> executor.get().drains().handOver(partition, epoch, limits));
+        return components
+                .get()
+                .handOver(partition, () -> executor.get().drains().handOver(partition, epoch, limits));
     }
 
     @Override
     public boolean isBusy(Partition partition) {
-        return components.isBusy(partition) || executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
+        return components.get().isBusy(partition)
+                || executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
     }
 
     @Override
     public CompletableFuture<Boolean> onRebalance(Partition partition, long epoch) {
-        return components.rebalance(partition, () -> executor.get().drains().rebalance(partition, epoch, limits));
+        return components
+                .get()
+                .rebalance(partition, () -> executor.get().drains().rebalance(partition, epoch, limits));
     }
 }

@@ -11,6 +11,7 @@ import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.spi.TaskUserResolver;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.security.access.AccessDeniedException;
 import org.springframework.security.core.Authentication;
@@ -18,6 +19,7 @@ import org.springframework.security.core.context.ReactiveSecurityContextHolder;
 import org.springframework.security.core.context.SecurityContext;
 import org.springframework.security.core.context.SecurityContextHolder;
 import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
@@ -56,6 +58,18 @@ public final class UserContext implements CallerContext {
         this.strategyBean = strategyBean;
         this.resolverBean = resolverBean;
         this.enabled = enabled;
+    }
+
+    /** Creates the context with the application's beans, which are looked up at their first use. */
+    public static CallerContext of(
+            CallerContext values, AuthenticationCodec codec, BeanFactory beans, boolean enabled) {
+        var strategy = beans.getBeanProvider(SecurityContextHolderStrategy.class);
+        return new UserContext(
+                values,
+                codec,
+                SingletonSupplier.of(() -> Optional.ofNullable(strategy.getIfUnique())),
+                beans.getBeanProvider(TaskUserResolver.class),
+                enabled);
     }
 
     @Override

@@ -105,6 +105,11 @@ public final class PropagatedContext implements CallerContext {
         this(registry, List.of(), PropagatedContext.class.getClassLoader());
     }
 
+    /** Creates the context with Micrometer's global registry. */
+    public static CallerContext of(List<String> applicationPackages, ClassLoader loader) {
+        return new PropagatedContext(ContextRegistry.getInstance(), applicationPackages, loader);
+    }
+
     /** @param packages the application's packages, whose classes are allowed as values */
     public PropagatedContext(ContextRegistry registry, Collection<String> packages, ClassLoader loader) {
         this.stateFormat =

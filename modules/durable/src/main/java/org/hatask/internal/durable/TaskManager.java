@@ -47,6 +47,7 @@ import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.node.DurableWork;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
@@ -59,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  * <p>During a shutdown, the {@link TaskExecutor} drains: it lets running tasks finish. The executor decides which tasks may still be
  * claimed, and when running tasks are interrupted. {@link #finish()} releases the unfinished tasks before the node leaves the cluster.
  */
-public final class TaskManager implements EngineLifecycle, AutoCloseable, Supervised {
+public final class TaskManager implements EngineLifecycle, DurableWork, Supervised {
 
     private final @Nullable Supplier<TaskStore> storeSupplier;
     private final Supplier<WorkerSettings> workerSettings;
@@ -173,6 +174,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /** Fails the futures that wait for results of durable tasks. The tasks stay stored. */
+    @Override
     public void failResultWaits() {
         runtime.ifPresent(current -> current.results.close());
     }
@@ -180,6 +182,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     /**
      * Stops claiming tasks and releases those that have not started. The running tasks will be stored as lost, as if this node had died.
      */
+    @Override
     public void onEngineFailure() {
         runtime.ifPresent(current -> current.worker.onEngineFailure());
         coordinated.ifPresent(CoordinatedScheduler::abandon);
@@ -194,6 +197,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
      * Interrupts the running tasks, and waits briefly until the final changes of all claimed tasks are stored. No other node reassigns
      * these tasks while this node is a member.
      */
+    @Override
     public void finish() {
         runtime.ifPresent(DurableRuntime::finish);
         coordinated.ifPresent(CoordinatedScheduler::close);
@@ -209,6 +213,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /** Returns false if {@code ha.task-store.type} is {@code none}. */
+    @Override
     public boolean hasStore() {
         return storeSupplier != null;
     }
@@ -240,6 +245,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /** Reassigns the tasks of a process that has died, even if the process is still listed as a member. Does not block. */
+    @Override
     public void onProcessDied(String incarnation) {
         runtime.ifPresent(current -> current.onProcessDied(incarnation));
         coordinated.ifPresent(scheduler -> scheduler.onProcessDied(incarnation));
@@ -263,6 +269,7 @@ public final class TaskManager implements EngineLifecycle, AutoCloseable, Superv
     }
 
     /** Returns whether this node has a durable task; true while its tasks are not known yet. */
+    @Override
     public boolean hasTasks() {
         try {
             return registry().all().stream().anyMatch(TaskDefinition::isStored);

@@ -1,8 +1,8 @@
 package org.hatask.internal.boot3;
 
 import org.hatask.internal.actuator.HaHealth;
-import org.hatask.internal.autoconfigure.EmbeddedServer;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.node.EmbeddedServer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.AbstractHealthIndicator;

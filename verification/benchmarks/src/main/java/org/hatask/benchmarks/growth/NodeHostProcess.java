@@ -25,7 +25,7 @@ import org.hatask.benchmarks.calls.ChildProcess;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.WebApplication;
 import org.hatask.internal.link.LinkInfo;
-import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -252,7 +252,7 @@ public final class NodeHostProcess implements AutoCloseable {
                 Thread.sleep(100);
             }
             long links = contexts.values().stream()
-                    .flatMap(context -> context.getBean(LinkTransport.class).links().stream())
+                    .flatMap(context -> context.getBean(Engine.class).transport().links().stream())
                     .filter(LinkInfo::dialled)
                     .count();
             return new ProcessUsage(

@@ -5,6 +5,8 @@ import java.lang.reflect.Proxy;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.node.ClusterParts;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.stereotype.Component;
@@ -16,12 +18,13 @@ class BrokenLease implements BeanPostProcessor {
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (!(bean instanceof MasterElection election)) {
+        if (!(bean instanceof ClusterParts parts)) {
             return bean;
         }
+        MasterElection election = parts.election();
         AtomicLong last = new AtomicLong();
         Mastership sticky = () -> last.accumulateAndGet(election.mastership().heldEpoch(), Math::max);
-        return Proxy.newProxyInstance(
+        Object broken = Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {MasterElection.class}, (proxy, method, arguments) -> {
                     if (method.getName().equals("mastership")) {
                         return sticky;
@@ -32,5 +35,9 @@ class BrokenLease implements BeanPostProcessor {
                         throw e.getCause();
                     }
                 });
+        DirectFieldAccessor fields = new DirectFieldAccessor(parts);
+        fields.setPropertyValue("election", broken);
+        fields.setPropertyValue("groups.cluster", sticky);
+        return parts;
     }
 }

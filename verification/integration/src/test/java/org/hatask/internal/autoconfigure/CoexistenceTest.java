@@ -8,7 +8,8 @@ import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.hatask.Boot;
 import org.hatask.TestNodes;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
-import org.hatask.internal.dispatch.NodeChooser;
+import org.hatask.internal.node.Engine;
+import org.hatask.internal.node.NodeIdentity;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -93,7 +94,7 @@ class CoexistenceTest {
                 .withPropertyValues("spring.cloud.loadbalancer.enabled=false")
                 .run(context -> {
                     assertThat(context).hasNotFailed().doesNotHaveBean(LoadBalancerClientFactory.class);
-                    assertThat(context).hasSingleBean(NodeChooser.class);
+                    assertThat(context).hasSingleBean(Engine.class);
                 });
     }
 
@@ -108,7 +109,7 @@ class CoexistenceTest {
                         TestNodes.KEY,
                         "ha.zookeeper.connect-string=127.0.0.1:1",
                         "ha.zookeeper.connection-timeout=10ms")
-                .run(context -> assertThat(context).hasNotFailed().hasSingleBean(NodeChooser.class));
+                .run(context -> assertThat(context).hasNotFailed().hasSingleBean(Engine.class));
     }
 
     @Configuration(proxyBeanMethods = false)

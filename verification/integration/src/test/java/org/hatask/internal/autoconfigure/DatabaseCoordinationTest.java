@@ -7,9 +7,10 @@ import javax.sql.DataSource;
 import org.hatask.Boot;
 import org.hatask.HaException;
 import org.hatask.TestNodes;
-import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.EmbeddedServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -59,7 +60,10 @@ class DatabaseCoordinationTest {
                 .run(context -> {
                     assertThat(context).hasNotFailed().hasSingleBean(JdbcCoordinationStore.class);
                     assertThat(context).doesNotHaveBean(CoordinationServer.class);
-                    assertThat(context.getBean(Coordination.class).status().connectString())
+                    assertThat(context.getBean(ClusterParts.class)
+                                    .coordination()
+                                    .status()
+                                    .connectString())
                             .startsWith("jdbc:h2:mem:");
                 });
     }

@@ -19,10 +19,11 @@ import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.NodeChooser;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.spi.CandidateRequest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,7 +109,10 @@ class HaAutoConfigurationTest {
                         .contains("has not joined", "CONNECTING")
                         .doesNotContain("127.0.0.1:1");
             });
-            assertThat(context.getBean(Coordination.class).status().state())
+            assertThat(context.getBean(ClusterParts.class)
+                            .coordination()
+                            .status()
+                            .state())
                     .isEqualTo(Coordination.Connectivity.CONNECTING);
             HaCluster cluster = context.getBean(HaCluster.class);
             assertThat(cluster.name()).isEqualTo("test");
@@ -151,8 +155,8 @@ class HaAutoConfigurationTest {
                         "ha.tasks.[desk.any].on-node-loss=fail",
                         "ha.tasks.[desk.any].role=worker")
                 .run(context -> {
-                    TaskDefinition any = context.getBean(TaskRegistrar.class)
-                            .registry()
+                    TaskDefinition any = context.getBean(Engine.class)
+                            .tasks()
                             .find("desk.any")
                             .orElseThrow();
                     assertThat(any.retry().maxAttempts()).isEqualTo(5);
@@ -168,7 +172,7 @@ class HaAutoConfigurationTest {
         runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.dispatch.balance=least-active", "ha.tasks.[desk.any].balance=local-first")
                 .run(context -> {
-                    TaskRegistry tasks = context.getBean(TaskRegistrar.class).registry();
+                    TaskRegistry tasks = context.getBean(Engine.class).tasks();
                     assertThat(tasks.find("desk.any").orElseThrow().balance().strategy())
                             .isEqualTo(Balance.LOCAL_FIRST);
                     assertThat(tasks.find("desk.master").orElseThrow().balance().strategy())
@@ -204,27 +208,29 @@ class HaAutoConfigurationTest {
     void anApplicationsOwnStrategyReplacesOurs() {
         List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
         runner.withUserConfiguration(WithDesk.class, WithOwnStrategy.class).run(context -> {
-            TaskDefinition any = context.getBean(TaskRegistrar.class)
-                    .registry()
-                    .find("desk.any")
-                    .orElseThrow();
-            NodeChooser chooser = context.getBean(NodeChooser.class);
+            TaskDefinition any =
+                    context.getBean(Engine.class).tasks().find("desk.any").orElseThrow();
+            NodeChooser chooser = context.getBean(Engine.class).chooser();
             for (int i = 0; i < 10; i++) {
                 assertThat(chooser.choose(any, null, nodes)).contains(nodes.get(2));
             }
-            assertThat(context.getBean(Dispatcher.class).explain(any, null).strategy())
+            assertThat(context.getBean(Engine.class)
+                            .dispatcher()
+                            .explain(any, null)
+                            .strategy())
                     .contains("LastOne");
         });
         runner.withUserConfiguration(WithDesk.class).run(context -> {
-            TaskDefinition any = context.getBean(TaskRegistrar.class)
-                    .registry()
-                    .find("desk.any")
-                    .orElseThrow();
-            NodeChooser chooser = context.getBean(NodeChooser.class);
+            TaskDefinition any =
+                    context.getBean(Engine.class).tasks().find("desk.any").orElseThrow();
+            NodeChooser chooser = context.getBean(Engine.class).chooser();
             assertThat(Stream.generate(() -> chooser.choose(any, null, nodes).orElseThrow())
                             .limit(3))
                     .containsExactlyInAnyOrderElementsOf(nodes);
-            assertThat(context.getBean(Dispatcher.class).explain(any, null).strategy())
+            assertThat(context.getBean(Engine.class)
+                            .dispatcher()
+                            .explain(any, null)
+                            .strategy())
                     .isEqualTo("round-robin");
         });
     }
@@ -255,8 +261,8 @@ class HaAutoConfigurationTest {
         List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
         runner.withUserConfiguration(WithDesk.class, WithOwnStrategyForSome.class)
                 .run(context -> {
-                    TaskRegistry tasks = context.getBean(TaskRegistrar.class).registry();
-                    NodeChooser chooser = context.getBean(NodeChooser.class);
+                    TaskRegistry tasks = context.getBean(Engine.class).tasks();
+                    NodeChooser chooser = context.getBean(Engine.class).chooser();
                     TaskDefinition any = tasks.find("desk.any").orElseThrow();
                     TaskDefinition master = tasks.find("desk.master").orElseThrow();
                     assertThat(Stream.generate(() ->
@@ -412,7 +418,7 @@ class HaAutoConfigurationTest {
     void aFinalClassBehindAnInterfaceIsATaskLikeAnyOther() {
         runner.withBean("quote", Quote.class, FinalQuote::new).run(context -> {
             assertThat(context).hasNotFailed();
-            assertThat(context.getBean(TaskRegistrar.class).registry().find("quote.quote"))
+            assertThat(context.getBean(Engine.class).tasks().find("quote.quote"))
                     .isPresent();
         });
     }

@@ -22,6 +22,7 @@ import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.component.InvalidMasterOnlyException;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.standby.ColdStandby;
 import org.hatask.internal.standby.StandbyStatus;
 import org.junit.jupiter.api.BeforeEach;
@@ -118,7 +119,7 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void onStandbyTheTasksOfMarkedBeansAreKnownAndGoToThePrimary() {
         cold.withUserConfiguration(WithDesk.class).run(context -> {
-            assertThat(context.getBean(TaskRegistrar.class).registry().all())
+            assertThat(context.getBean(Engine.class).tasks().all())
                     .extracting(TaskDefinition::name)
                     .containsExactly("desk.price");
             Desk desk = context.getBean(Desk.class);
@@ -365,7 +366,7 @@ class HaStandbyAutoConfigurationTest {
     void aScopedBeanOfTheApplicationHasItsTasksOnceAndUnderItsOwnName() {
         anyTopology.withUserConfiguration(WithScopes.class).run(context -> {
             assertThat(context).hasNotFailed();
-            assertThat(context.getBean(TaskRegistrar.class).registry().all())
+            assertThat(context.getBean(Engine.class).tasks().all())
                     .extracting(TaskDefinition::name, TaskDefinition::beanName)
                     .containsExactly(tuple("per.call", "perCall"), tuple("perCall.tick", "perCall"));
             // Calls to the target bean are dispatched too.

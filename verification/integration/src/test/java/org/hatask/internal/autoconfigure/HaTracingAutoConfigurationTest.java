@@ -15,9 +15,8 @@ import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.metrics.TaskTimers;
-import org.hatask.internal.tracing.TaskObservations;
+import org.hatask.internal.tracing.ObservationListeners;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.context.ApplicationContext;
@@ -27,8 +26,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests which observations are created. The application cannot reach ZooKeeper, so its only call ends without an attempt. */
 class HaTracingAutoConfigurationTest {
 
-    private final WebApplicationContextRunner unobserved = HaMetricsAutoConfigurationTest.ENGINE.withConfiguration(
-            AutoConfigurations.of(HaTracingAutoConfiguration.class));
+    private final WebApplicationContextRunner unobserved = HaMetricsAutoConfigurationTest.ENGINE;
 
     private final WebApplicationContextRunner runner = unobserved
             .withConfiguration(Boot.OBSERVATION)
@@ -67,7 +65,8 @@ class HaTracingAutoConfigurationTest {
     }
 
     private static TaskObserver.CallObserver observedCall(ApplicationContext context) {
-        return context.getBean(TaskObservations.class)
+        return ObservationListeners.observer(context, "n1")
+                .orElseThrow()
                 .callStarted(Tasks.of(HaMetricsAutoConfigurationTest.Desk.class, "any"), "t1");
     }
 
@@ -83,7 +82,8 @@ class HaTracingAutoConfigurationTest {
 
     @Test
     void withoutARegistryNothingIsObserved() {
-        unobserved.run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(TaskObserver.class));
+        unobserved.run(context ->
+                assertThat(ObservationListeners.observer(context, "n1")).isEmpty());
     }
 
     @Test

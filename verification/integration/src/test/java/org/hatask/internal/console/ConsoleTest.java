@@ -52,6 +52,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.admin.BulkChange;
 import org.hatask.internal.durable.admin.TaskFilter;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.support.console.Axe;
 import org.hatask.support.console.Browser;
@@ -748,7 +749,7 @@ class ConsoleTest {
         assertThat(browser.text("#groups")).contains("accounts", "12 partitions", "imports");
         assertThat(browser.text("#nodes")).contains("master of accounts (4)");
 
-        ClusterState cluster = nodes.bean("n2", ClusterState.class);
+        ClusterState cluster = nodes.bean("n2", ClusterParts.class).state();
         Assignment few = cluster.view().assignment();
         PartitionState accounts = few.groups().get("accounts").get(0);
         Map<String, List<PartitionState>> many = IntStream.range(0, 200)
@@ -768,7 +769,7 @@ class ConsoleTest {
     @Test
     void aGroupIsGivenToAnotherNode() {
         awaitLeaders();
-        ClusterState cluster = nodes.bean("n1", ClusterState.class);
+        ClusterState cluster = nodes.bean("n1", ClusterParts.class).state();
         open("n1", "nodes");
         browser.awaitTrue("document.querySelector('[data-key=\"group-imports\"] [data-action=promote]') !== null");
 
@@ -788,7 +789,7 @@ class ConsoleTest {
     }
 
     private static boolean isDrained(String node) {
-        return nodes.bean("n1", ClusterState.class).view().commands().isDrained(node);
+        return nodes.bean("n1", ClusterParts.class).state().view().commands().isDrained(node);
     }
 
     @Test
@@ -1028,7 +1029,7 @@ class ConsoleTest {
                         .allMatch(node -> IntStream.range(0, 100).anyMatch(key -> node.isMaster("accounts", key)))
                 && Stream.of("n1", "n2", "n3")
                         .anyMatch(id -> nodes.bean(id, HaCluster.class).isMaster("imports", null)));
-        ClusterState cluster = nodes.bean("n1", ClusterState.class);
+        ClusterState cluster = nodes.bean("n1", ClusterParts.class).state();
         await().during(Duration.ofMillis(500)).until(() -> cluster.view().assignment().groups().values().stream()
                 .flatMap(List::stream)
                 .allMatch(state -> state.next() == null));
@@ -1124,7 +1125,11 @@ class ConsoleTest {
             browser.click("#confirm-yes");
             browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
             await().until(() -> isDrained("guarded"));
-            assertThat(nodes.bean("n1", ClusterState.class).view().commands().actions())
+            assertThat(nodes.bean("n1", ClusterParts.class)
+                            .state()
+                            .view()
+                            .commands()
+                            .actions())
                     .anySatisfy(action -> {
                         assertThat(action.kind()).isEqualTo(CommandKind.DRAIN);
                         assertThat(action.by()).isEqualTo("olga");

@@ -21,8 +21,9 @@ import java.util.function.BooleanSupplier;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TestNodes;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterAll;
@@ -93,8 +94,8 @@ class HostileCrowdTest {
         nodes.start("caller", "ha.node.accepts-tasks=false", "ha.node.master-eligible=false");
         nodes.start("n1", "server.tomcat.max-connections=20000", "server.tomcat.accept-count=1000");
         nodes.awaitAgreement();
-        attacked = nodes.bean("n1", LinkTransport.class);
-        target = nodes.bean("n1", ClusterState.class).view().self();
+        attacked = nodes.bean("n1", Engine.class).transport();
+        target = nodes.bean("n1", ClusterParts.class).state().view().self();
         desk = nodes.bean("caller", Desk.class);
         for (int i = 0; i < CALLERS; i++) {
             Thread caller = new Thread(HostileCrowdTest::call, "caller-" + i);

@@ -14,6 +14,7 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.node.Engine;
 
 /**
  * The components of the engine that durable tasks use.
@@ -35,4 +36,20 @@ public record DurableDependencies(
         Supplier<Map<String, TaskStatistics.Totals>> directCalls,
         Predicate<TaskDefinition> isScheduleEnabled,
         Executor callbacks,
-        Consumer<Object> events) {}
+        Consumer<Object> events) {
+
+    public DurableDependencies(Engine engine) {
+        this(
+                engine.cluster().state(),
+                engine.cluster().store(),
+                engine.cluster().groups(),
+                engine.executor(),
+                engine.transport(),
+                engine.codec(),
+                engine::tasks,
+                engine.dispatcher()::totals,
+                engine.registrar()::isScheduleEnabled,
+                engine.callbacks(),
+                engine.cluster().events()::publish);
+    }
+}

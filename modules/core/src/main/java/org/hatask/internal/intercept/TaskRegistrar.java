@@ -1,0 +1,259 @@
+package org.hatask.internal.intercept;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.dispatch.HaTaskInterceptor;
+import org.hatask.internal.execute.InvalidTaskException;
+import org.hatask.internal.execute.LimitSettings;
+import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.TaskWarnings;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.aop.scope.ScopedObject;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Collects the tasks ({@code @HaTask} methods) of all beans in the {@link TaskRegistry} after the singletons are
+ * created, and fails the startup for an invalid task. Lazy and prototype beans are inspected by class, without being
+ * instantiated.
+ */
+public final class TaskRegistrar {
+
+    private static final Logger log = LoggerFactory.getLogger(TaskRegistrar.class);
+
+    /**
+     * The scopes with one instance for all callers. {@code ha-primary} is the scope of {@code @MasterOnly} beans,
+     * which exist only on the master of the primary-backup topology.
+     */
+    private static final Set<String> SHARED_SCOPES =
+            Set.of(BeanDefinition.SCOPE_SINGLETON, "application", "ha-primary");
+
+    private final ConfigurableListableBeanFactory beans;
+    private final HaTaskBeanPostProcessor processor;
+    private final Set<String> configuredNames;
+    private final Map<String, LimitSettings> configuredLimits;
+    private final @Nullable String onFailure;
+    private final Consumer<Set<String>> checkProperties;
+    private volatile @Nullable TaskRegistry registry;
+
+    /**
+     * Creates the registrar.
+     *
+     * @param processor tests whether a class has tasks, and caches the result
+     * @param configuredNames the task names that appear below {@code ha.tasks}
+     * @param configuredLimits {@code ha.limits}, by limit name
+     * @param onFailure {@code ha.durable.on-failure}, or null
+     * @param checkProperties checks the properties below {@code ha.tasks} against the names of all tasks
+     */
+    public TaskRegistrar(
+            ConfigurableListableBeanFactory beans,
+            HaTaskBeanPostProcessor processor,
+            Set<String> configuredNames,
+            Map<String, LimitSettings> configuredLimits,
+            @Nullable String onFailure,
+            Consumer<Set<String>> checkProperties) {
+        this.beans = beans;
+        this.processor = processor;
+        this.configuredNames = configuredNames;
+        this.configuredLimits = configuredLimits;
+        this.onFailure = onFailure;
+        this.checkProperties = checkProperties;
+    }
+
+    /**
+     * Returns the tasks of this node.
+     *
+     * @throws IllegalStateException if the singletons are not yet created
+     */
+    public TaskRegistry registry() {
+        TaskRegistry collectedTasks = registry;
+        if (collectedTasks == null) {
+            throw new IllegalStateException("The tasks are not collected yet: the application is still starting");
+        }
+        return collectedTasks;
+    }
+
+    /** Collects the tasks. Called once, after the singletons are created. */
+    public void collect() {
+        Map<String, TaskDefinition> byName = new LinkedHashMap<>();
+        for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
+            // The tasks of a scoped bean are registered under the name of its proxy.
+            Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
+            if (type != null && processor.hasTasks(type)) {
+                requireSharedScope(beanName, type);
+                Collection<TaskDefinition> tasks =
+                        processor.definitions(beanName, type).values();
+                checkProxied(beanName, tasks);
+                TaskWarnings.check(type, tasks);
+                tasks.forEach(task -> add(byName, task));
+            }
+        }
+        checkProperties.accept(byName.keySet());
+        for (String name : configuredNames) {
+            if (!byName.containsKey(name)) {
+                log.warn(
+                        "The properties under ha.tasks.\"[{}]\" have no effect, because there is no task of this "
+                                + "name. Correct the name or remove the properties. Known tasks: {}",
+                        name,
+                        byName.keySet());
+            }
+        }
+        warnAboutUnknownLimits(byName.values());
+        registry = new TaskRegistry(byName.values(), configuredLimits, onFailure);
+        warnIfSchedulingIsOff();
+    }
+
+    /** Follows Spring, which needs {@code @EnableScheduling} and does not schedule the methods of a mock. */
+    public boolean isScheduleEnabled(TaskDefinition task) {
+        Object bean = beans.getSingleton(task.beanName());
+        return isSchedulingOn() && (bean == null || !TestSupport.isMock(bean) || TestSupport.isSpy(bean));
+    }
+
+    private boolean isSchedulingOn() {
+        return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0;
+    }
+
+    private void warnIfSchedulingIsOff() {
+        List<String> scheduled = registry().all().stream()
+                .filter(TaskDefinition::scheduled)
+                .map(TaskDefinition::name)
+                .toList();
+        if (!scheduled.isEmpty() && !isSchedulingOn()) {
+            log.warn(
+                    "Tasks {} have @Scheduled, but scheduling is not enabled, so this node does not schedule them. Add @EnableScheduling to the application",
+                    scheduled);
+        }
+    }
+
+    private void warnAboutUnknownLimits(Collection<TaskDefinition> tasks) {
+        List<String> known = tasks.stream()
+                .filter(TaskDefinition::isStored)
+                .flatMap(task -> Stream.ofNullable(task.flow().limit()))
+                .map(TaskLimit::name)
+                .distinct()
+                .toList();
+        for (String name : configuredLimits.keySet()) {
+            if (!known.contains(name)) {
+                log.warn(
+                        "The properties under ha.limits.\"[{}]\" have no effect, because no durable or scheduled task has"
+                                + " a limit of this name. Correct the name, or give a task this limit with @Limit(name) or"
+                                + " ha.tasks.\"[name of the task]\".limit.name. Known limits: {}",
+                        name,
+                        known);
+            }
+        }
+    }
+
+    /**
+     * Rejects beans with per-caller state. Another node would execute the task on its own instance, which lacks that
+     * state.
+     */
+    private void requireSharedScope(String beanName, Class<?> type) {
+        String target = ScopedProxyUtils.getTargetBeanName(beanName);
+        String definitionName = beans.containsBeanDefinition(target) ? target : beanName;
+        String scope = beans.containsBeanDefinition(definitionName)
+                ? String.valueOf(beans.getMergedBeanDefinition(definitionName).getScope())
+                : BeanDefinition.SCOPE_SINGLETON;
+        if (!SHARED_SCOPES.contains(scope)) {
+            throw new InvalidTaskException(
+                    "Bean '" + beanName + "' of "
+                            + ClassUtils.getUserClass(type).getName()
+                            + " has tasks but is of the scope '" + scope
+                            + "'. The state of such a bean belongs to one caller and is not available on the node that "
+                            + "executes the task.",
+                    "Move the methods with @HaTask to a singleton, and pass the required state as arguments.");
+        }
+    }
+
+    private @Nullable Class<?> typeOf(String beanName) {
+        Object singleton = beans.getSingleton(beanName);
+        Class<?> type = AutoProxyUtils.determineTargetClass(beans, beanName);
+        if (type != null && ScopedObject.class.isAssignableFrom(type)) {
+            String target = ScopedProxyUtils.getTargetBeanName(beanName);
+            return beans.containsBean(target) ? AutoProxyUtils.determineTargetClass(beans, target) : type;
+        }
+        // Some interface proxies do not record their target class in the bean definition.
+        boolean targetClassUnknown = type == null || Proxy.isProxyClass(type) && type.isInstance(singleton);
+        return targetClassUnknown && singleton != null ? AopUtils.getTargetClass(singleton) : type;
+    }
+
+    private static void add(Map<String, TaskDefinition> byName, TaskDefinition task) {
+        TaskDefinition other = byName.putIfAbsent(task.name(), task);
+        if (other != null) {
+            throw new InvalidTaskException(
+                    "Two tasks have the name '" + task.name() + "': " + describe(other) + " and " + describe(task)
+                            + ".",
+                    "Give one of them another name with @HaTask(name = \"…\"); a name must be unique in the application.");
+        }
+    }
+
+    private static String describe(TaskDefinition task) {
+        Method method = task.method();
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + " of bean '" + task.beanName()
+                + "'";
+    }
+
+    private void checkProxied(String beanName, Collection<TaskDefinition> tasks) {
+        Object bean = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
+        if (bean instanceof FactoryBean<?> factory) {
+            // The bean name refers to the factory's product, such as a scoped proxy.
+            bean = factory.isSingleton() ? beans.getBean(beanName) : null;
+        }
+        if (bean == null) {
+            return;
+        }
+        if (!isIntercepted(bean)) {
+            if (TestSupport.isMock(bean)) {
+                return;
+            }
+            throw new InvalidTaskException(
+                    "Bean '" + beanName + "' of " + bean.getClass().getName()
+                            + " has tasks but calls of them are not intercepted, because the bean was created before HA"
+                            + " Task could proxy it. This happens to dependencies of a BeanPostProcessor or "
+                            + "BeanFactoryPostProcessor, and to manually registered singletons.",
+                    "Remove the post-processor's dependency on the bean, or move the annotated method to a "
+                            + "separate bean.");
+        }
+        for (TaskDefinition task : tasks) {
+            try {
+                AopUtils.selectInvocableMethod(task.method(), bean.getClass());
+            } catch (IllegalStateException e) {
+                throw new InvalidTaskException(
+                        "Task '" + task.name() + "' of bean '" + beanName
+                                + "' cannot be called: the bean is behind an interface proxy and no interface has "
+                                + task.method().getName() + ".",
+                        "Declare the method in an interface of the bean, or set spring.aop.proxy-target-class=true.");
+            }
+        }
+    }
+
+    static boolean isIntercepted(Object bean) {
+        if (!(bean instanceof Advised advised)) {
+            return false;
+        }
+        for (org.springframework.aop.Advisor advisor : advised.getAdvisors()) {
+            if (advisor.getAdvice() instanceof HaTaskInterceptor) {
+                return true;
+            }
+        }
+        return false;
+    }
+}

@@ -1,0 +1,374 @@
+package org.hatask.internal.node;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.time.Clock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeComponents;
+import org.hatask.internal.cluster.NodeTasks;
+import org.hatask.internal.codec.KnownBeans;
+import org.hatask.internal.component.ComponentDefinition;
+import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.coordination.StoreLinkReports;
+import org.hatask.internal.dispatch.CallerCheck;
+import org.hatask.internal.dispatch.Dispatcher;
+import org.hatask.internal.dispatch.DurableCalls;
+import org.hatask.internal.dispatch.HaTaskInterceptor;
+import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
+import org.hatask.internal.dispatch.MethodSecurity;
+import org.hatask.internal.dispatch.NodeChooser;
+import org.hatask.internal.dispatch.NodeLoads;
+import org.hatask.internal.dispatch.RetryBudget;
+import org.hatask.internal.dispatch.Strategies;
+import org.hatask.internal.dispatch.SubmissionCheck;
+import org.hatask.internal.dispatch.TaskLoadBalancer;
+import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.CallbackThreads;
+import org.hatask.internal.execute.StateCodec;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.execute.ValueCopier;
+import org.hatask.internal.failure.HealthTimer;
+import org.hatask.internal.failure.NodeBreakers;
+import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.intercept.TaskRegistrar;
+import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.link.LinkTransport;
+import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.link.MemoryPort;
+import org.hatask.internal.link.NodeReport;
+import org.hatask.internal.link.Reachability;
+import org.hatask.internal.link.TaskReceiver;
+import org.hatask.internal.tracing.ObservationListeners;
+import org.hatask.spi.TaskMigration;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ssl.SslBundles;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Assembles the parts that dispatch and execute the tasks of this node. {@link NodeLifecycle} starts and stops them.
+ * Thread-safe.
+ */
+public final class Engine implements SmartInitializingSingleton, AutoCloseable {
+
+    private final ConfigurableApplicationContext context;
+    private final EngineSettings settings;
+    private final ShutdownDeadline deadline;
+    private final TaskRegistrar registrar;
+    private final ClusterKeys keys;
+    private final CallbackThreads callbacks = new CallbackThreads();
+    private final CallerContexts callers;
+    private final TaskInvoker invoker;
+    private final SubmissionCheck submissionCheck;
+    private final HealthTimer healthTimer;
+    private final ClusterParts cluster;
+    private final MasterComponents components;
+    private final ArgumentCodec codec;
+    private final TaskExecutor executor;
+    private final NodeHealth health;
+    private final StuckTaskWatchdog watchdog;
+    private final @Nullable MemoryPort memoryPort;
+    private final LinkTransport transport;
+    private final Reachability reachability;
+    private final RetryBudget retryBudget;
+    private final NodeChooser chooser;
+    private final Dispatcher dispatcher;
+
+    /** @param network connects the nodes of one process; null if links use the web server */
+    public Engine(
+            ClusterParts cluster,
+            ClusterKeys keys,
+            @Nullable MemoryNetwork network,
+            TaskRegistrar registrar,
+            MasterComponents components,
+            TestSupport tests,
+            ConfigurableApplicationContext context) {
+        this.cluster = cluster;
+        this.keys = keys;
+        this.registrar = registrar;
+        this.components = components;
+        this.context = context;
+        settings = cluster.settings;
+        deadline = context.getBean(ShutdownDeadline.class);
+
+        ConfigurableListableBeanFactory beans = context.getBeanFactory();
+        codec = new StateCodec(
+                settings.link().maxMessageSize(),
+                settings.applicationPackages(),
+                beans.getBean(KnownBeans.class),
+                () -> beans.getBeanProvider(TaskMigration.class).orderedStream().iterator());
+        callers = CallerContexts.detect(settings, beans);
+        invoker = new TaskInvoker(beans, callers.context());
+        submissionCheck = new SubmissionCheck(beans, callers.context());
+        TaskObserver observer = newObserver();
+        executor = newExecutor(observer, tests);
+
+        health = newHealth();
+        watchdog = new StuckTaskWatchdog(
+                executor,
+                () -> self().id(),
+                health::isNodeResponsible,
+                this::isReplaceable,
+                cluster.election()::preferOtherNodes);
+        memoryPort = network == null ? null : new MemoryPort(network);
+        transport = newTransport();
+        reachability = new Reachability(
+                new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
+
+        NodeLoads loads =
+                new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
+        retryBudget = new RetryBudget(
+                settings.dispatch().retryShare(), settings.dispatch().retryBudgetMinimum(), System::nanoTime);
+        chooser = newChooser(loads);
+        dispatcher = new Dispatcher(
+                cluster.state(),
+                executor,
+                transport,
+                chooser,
+                health,
+                settings.manualElection(),
+                loads,
+                retryBudget,
+                settings.electionWait(),
+                callbacks,
+                observer,
+                new ValueCopier(codec));
+
+        executor.masterAdmission().refuseTasksOf(components::isStopped);
+        transport.addReportListener(loads);
+        cluster.state().addListener((before, after) -> {
+            loads.retainOnly(after.members());
+            transport.setMembers(after.members());
+        });
+        deadline.failCallsWith(dispatcher, executor, transport);
+        healthTimer = new HealthTimer(watchdog, health);
+    }
+
+    private Node self() {
+        return cluster.state().view().self();
+    }
+
+    private TaskObserver newObserver() {
+        List<TaskObserver> observers = new ArrayList<>();
+        context.getBeanProvider(TaskObserver.class).orderedStream().forEach(observers::add);
+        if (ClassUtils.isPresent("io.micrometer.observation.ObservationRegistry", context.getClassLoader())) {
+            ObservationListeners.observer(context, self().id()).ifPresent(observers::add);
+        }
+        return TaskObserver.of(observers);
+    }
+
+    private TaskExecutor newExecutor(TaskObserver observer, TestSupport tests) {
+        ArgumentChanges changes = settings.dispatch().warnOfChangedArguments()
+                ? new ArgumentChanges(codec, System::nanoTime)
+                : ArgumentChanges.IGNORED;
+        return new TaskExecutor(
+                settings.executor(),
+                cluster.groups(),
+                this::self,
+                invoker,
+                System::nanoTime,
+                observer,
+                callers.context(),
+                changes,
+                tests::isInTestTransaction);
+    }
+
+    /** Keeps the nodes' circuit breakers in the application's registry if there is one. */
+    private NodeHealth newHealth() {
+        CircuitBreakerRegistry registry =
+                context.getBeanProvider(CircuitBreakerRegistry.class).getIfUnique(CircuitBreakerRegistry::ofDefaults);
+        return new NodeHealth(
+                settings.failureDetection(),
+                new NodeBreakers(registry, settings.failureDetection(), System::nanoTime, Clock.systemUTC()),
+                settings.dispatch().timeout(),
+                cluster.state()::view,
+                node -> transport.isReachable(node),
+                () -> HealthReports.latest(self(), watchdog.state(), transport.links()),
+                new HealthReports(cluster.eventThread, cluster.state(), cluster.events()),
+                System::nanoTime,
+                Clock.systemUTC());
+    }
+
+    /** Returns whether another node can replace this one. With manual election, no other node replaces the master. */
+    private boolean isReplaceable() {
+        return health.hasHealthyOthers()
+                && !(settings.manualElection()
+                        && cluster.election().mastership().isHeld());
+    }
+
+    private LinkTransport newTransport() {
+        TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
+        Supplier<NodeReport> report = () -> HealthReports.own(executor, watchdog.state())
+                .withEpoch(cluster.election().mastership().heldEpoch());
+        if (memoryPort != null) {
+            return new LinkTransport(
+                    cluster.name(), this::self, keys, codec, receiver, report, settings.link(), memoryPort);
+        }
+        // Loaded only here, because the configured certificates may not exist where tests run.
+        SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
+        LinkTls tls = LinkTls.of(settings.sslBundle(), bundles, context.getEnvironment());
+        return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), tls);
+    }
+
+    private NodeChooser newChooser(NodeLoads loads) {
+        Strategies strategies = new Strategies(
+                this::self,
+                loads,
+                executor.threads(),
+                settings.dispatch().preferZone(),
+                bound -> ThreadLocalRandom.current().nextInt(bound));
+        return new LoadBalancerNodeChooser(
+                () -> balancer(
+                        context.getBeanProvider(LoadBalancerClientFactory.class).getIfAvailable()),
+                strategies);
+    }
+
+    /**
+     * Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer, or lacks spring-web,
+     * without which that library cannot create its context on Spring Boot 4.
+     */
+    private static ReactiveLoadBalancer<ServiceInstance> balancer(@Nullable LoadBalancerClientFactory factory) {
+        ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
+                        || !ClassUtils.isPresent(
+                                "org.springframework.web.client.RestClient", Engine.class.getClassLoader())
+                ? null
+                : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
+        return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer();
+    }
+
+    /** Finds and checks the application's tasks and components. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        cluster.role.prepare();
+        registrar.collect();
+        components.scan();
+        MethodSecurity.requireUsers(context.getBeanFactory(), tasks().all(), settings.propagateUser());
+        cluster.readiness.listenForStartup();
+    }
+
+    /** Describes this node for its member record. Called at startup, when the port is known. */
+    Node describeSelf() {
+        Node announced =
+                cluster.identity.complete(memoryPort != null, settings.linksEnabled(), keys != ClusterKeys.NONE);
+        RequiredLabels labels = new RequiredLabels(announced, settings.standalone()).addTasks(tasks().all());
+        for (ComponentDefinition bean : components.definitions()) {
+            labels.addForMaster("Bean '" + bean.name() + "'", bean.group(), bean.requires());
+        }
+        Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
+        cluster.identity.warnAboutDefaults(self, settings.manualElection());
+        return self.withTasks(NodeTasks.of(tasks().signatures())).withLimits(tasks().limits());
+    }
+
+    /** Returns the parts that a call passes through, together with the given parts of the module for durable tasks. */
+    public HaTaskInterceptor.Services services(DurableCalls durable, CallerCheck transactionCheck) {
+        List<CallerCheck> checks = new ArrayList<>(callers.checks());
+        checks.add(transactionCheck);
+        return new HaTaskInterceptor.Services(
+                dispatcher,
+                invoker,
+                cluster.state(),
+                cluster.groups(),
+                durable,
+                checks,
+                submissionCheck,
+                callers.context());
+    }
+
+    /**
+     * Returns the tasks of this node.
+     *
+     * @throws IllegalStateException if the singletons are not yet created
+     */
+    public TaskRegistry tasks() {
+        return registrar.registry();
+    }
+
+    public TaskRegistrar registrar() {
+        return registrar;
+    }
+
+    public Executor callbacks() {
+        return callbacks;
+    }
+
+    public SubmissionCheck submissionCheck() {
+        return submissionCheck;
+    }
+
+    public ClusterParts cluster() {
+        return cluster;
+    }
+
+    public MasterComponents components() {
+        return components;
+    }
+
+    public ArgumentCodec codec() {
+        return codec;
+    }
+
+    public TaskExecutor executor() {
+        return executor;
+    }
+
+    public NodeHealth health() {
+        return health;
+    }
+
+    public StuckTaskWatchdog watchdog() {
+        return watchdog;
+    }
+
+    public @Nullable MemoryPort memoryPort() {
+        return memoryPort;
+    }
+
+    public LinkTransport transport() {
+        return transport;
+    }
+
+    public Reachability reachability() {
+        return reachability;
+    }
+
+    public RetryBudget retryBudget() {
+        return retryBudget;
+    }
+
+    public NodeChooser chooser() {
+        return chooser;
+    }
+
+    public Dispatcher dispatcher() {
+        return dispatcher;
+    }
+
+    @Override
+    public void close() {
+        dispatcher.close();
+        healthTimer.close();
+        deadline.close(transport, "the links");
+        if (memoryPort != null) {
+            memoryPort.close();
+        }
+        executor.close();
+        callbacks.close();
+    }
+}

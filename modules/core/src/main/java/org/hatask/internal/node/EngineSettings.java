@@ -1,0 +1,56 @@
+package org.hatask.internal.node;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.hatask.internal.coordination.StoreElection;
+import org.hatask.internal.execute.ExecutorSettings;
+import org.hatask.internal.failure.FailureSettings;
+import org.hatask.internal.link.LinkSettings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values of the properties {@code ha.*} that the engine uses.
+ *
+ * @param standalone whether this node is a cluster of its own ({@code ha.enabled=false})
+ * @param onlyMasterAcceptsTraffic true in the primary-backup topology
+ * @param partitions the number of partitions by group; null if the topology has no groups
+ * @param generatedKey whether nodes that share a database use keys that their machines have generated
+ * @param applicationPackages the packages whose classes may be deserialized
+ */
+public record EngineSettings(
+        boolean standalone,
+        StoreElection.ElectionStrategy election,
+        Duration electionWait,
+        boolean crashTakeover,
+        boolean onlyMasterAcceptsTraffic,
+        @Nullable Map<String, Integer> partitions,
+        Dispatch dispatch,
+        ExecutorSettings executor,
+        FailureSettings failureDetection,
+        boolean linksEnabled,
+        LinkSettings link,
+        @Nullable String sslBundle,
+        boolean generatedKey,
+        boolean propagateUser,
+        List<String> applicationPackages) {
+
+    /** The properties {@code ha.dispatch.*}. */
+    public interface Dispatch {
+
+        Duration timeout();
+
+        boolean preferZone();
+
+        double retryShare();
+
+        int retryBudgetMinimum();
+
+        boolean warnOfChangedArguments();
+    }
+
+    /** Returns whether only an operator chooses the master. */
+    boolean manualElection() {
+        return election == StoreElection.ElectionStrategy.ASSIGNED;
+    }
+}

@@ -1,0 +1,77 @@
+package org.hatask.internal.node;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.failure.HealthListener;
+import org.hatask.internal.failure.HealthReport;
+import org.hatask.internal.failure.NodeCondition;
+import org.hatask.internal.failure.SickTask;
+import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.lifecycle.ClusterEvents;
+import org.hatask.internal.link.LinkInfo;
+import org.hatask.internal.link.NodeReport;
+
+/**
+ * Connects failure detection to the links and the application. Builds and reads the reports in the heartbeats, and
+ * publishes health changes on the event thread, with the cluster view at the time of publication.
+ */
+record HealthReports(Executor eventExecutor, ClusterState cluster, ClusterEvents events) implements HealthListener {
+
+    /** Returns the report for the next heartbeat of this node. */
+    static NodeReport own(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
+        List<NodeReport.RunningTask> running = executor.running().stream()
+                .map(task -> new NodeReport.RunningTask(
+                        task.task(), task.taskId(), task.age().toMillis()))
+                .toList();
+        return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
+    }
+
+    /** Returns what each node, including this node, last reported about its own stuck and overdue tasks. */
+    static List<HealthReport> latest(Node self, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
+        Map<String, LinkInfo> latest = new HashMap<>();
+        for (LinkInfo link : links) {
+            if (link.report() != null) {
+                latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
+            }
+        }
+        List<HealthReport> reports = new ArrayList<>();
+        reports.add(new HealthReport(self.id(), self.incarnation(), ownStatus.suspect(), ownStatus.overdue()));
+        latest.forEach((incarnation, link) -> {
+            NodeReport report = link.report();
+            if (report != null) {
+                reports.add(new HealthReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+            }
+        });
+        return reports;
+    }
+
+    @Override
+    public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
+        publish(() -> events.healthChanged(cluster.view(), node, before, after));
+    }
+
+    @Override
+    public void panicChanged(boolean panic, int sick, int living) {
+        publish(() -> events.panicChanged(panic, sick, living));
+    }
+
+    @Override
+    public void sickTaskDetected(SickTask task) {
+        publish(() -> events.sickTaskDetected(task));
+    }
+
+    private void publish(Runnable notification) {
+        try {
+            eventExecutor.execute(notification);
+        } catch (RejectedExecutionException e) {
+            // The node is shutting down, so the event can be dropped.
+        }
+    }
+}

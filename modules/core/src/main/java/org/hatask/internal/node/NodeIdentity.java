@@ -1,0 +1,312 @@
+package org.hatask.internal.node;
+
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.Set;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeLinks;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.cloud.commons.util.InetUtils;
+import org.springframework.cloud.commons.util.InetUtilsProperties;
+import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
+import org.springframework.util.StringUtils;
+
+/**
+ * Determines the id, incarnation and address of this node. The id stays the same after a restart, whereas the
+ * incarnation is a random value for each run. The port is available only after the web server has started, so the
+ * description of the node is first {@link #provisional} and later {@link #complete}.
+ */
+public final class NodeIdentity {
+
+    /** The properties {@code ha.node.*}. */
+    public interface Settings {
+
+        @Nullable
+        String id();
+
+        @Nullable
+        String host();
+
+        @Nullable
+        Integer port();
+
+        @Nullable
+        String scheme();
+
+        boolean masterEligible();
+
+        boolean acceptsTasks();
+
+        int weight();
+
+        @Nullable
+        String zone();
+
+        Set<String> labels();
+    }
+
+    /** The location of the coordination store, which shows whether other nodes can be on other machines. */
+    public interface StoreLocation {
+
+        String address();
+
+        boolean isOnThisMachine();
+
+        boolean hasLoopbackAddress();
+
+        boolean isDatabaseServer();
+    }
+
+    private static final Logger log = LoggerFactory.getLogger(NodeIdentity.class);
+    private static final int MAX_VERSION_LENGTH = 64;
+
+    private final Settings properties;
+    private final ApplicationContext context;
+    private final Machine machine;
+    private final StoreLocation endpoint;
+    private final String host;
+    private final String incarnation = HexFormat.of().formatHex(randomBytes());
+    private final Instant startedAt = Instant.now();
+    private final String id;
+
+    public NodeIdentity(Settings properties, StoreLocation endpoint, ApplicationContext context) {
+        this.properties = properties;
+        this.context = context;
+        this.machine = Machine.detect(context.getEnvironment());
+        this.endpoint = endpoint;
+        this.host = host(properties, endpoint.isOnThisMachine(), context.getEnvironment());
+        this.id = id(properties);
+    }
+
+    private static byte[] randomBytes() {
+        byte[] bytes = new byte[12];
+        new SecureRandom().nextBytes(bytes);
+        return bytes;
+    }
+
+    private static String host(Settings properties, boolean allOnThisMachine, Environment environment) {
+        if (StringUtils.hasText(properties.host())) {
+            return properties.host();
+        }
+        InetAddress serverAddress = environment.getProperty("server.address", InetAddress.class);
+        if (serverAddress != null && !serverAddress.isAnyLocalAddress()) {
+            return serverAddress.getHostAddress();
+        }
+        if (allOnThisMachine) {
+            return "127.0.0.1";
+        }
+        InetUtilsProperties inetProperties =
+                Binder.get(environment).bindOrCreate("spring.cloud.inetutils", InetUtilsProperties.class);
+        try (InetUtils addresses = new InetUtils(inetProperties)) {
+            return addresses.findFirstNonLoopbackHostInfo().getIpAddress();
+        }
+    }
+
+    /** Returns whether all servers in the connect string are loopback addresses. */
+    public static boolean isLoopback(String connectString) {
+        return Arrays.stream(connectString.replaceFirst("/.*", "").split(","))
+                .map(server -> server.strip().replaceFirst(":\\d+$", ""))
+                .allMatch(server -> HostScope.of(server, Machine.Kind.SERVER) == HostScope.LOOPBACK);
+    }
+
+    /**
+     * Returns the configured id, or a name and the port. The name is {@code ha.node.host} if that is suitable, and
+     * otherwise the name of the {@link Machine}, because a detected address may be in use on other hosts too. With a
+     * random port or without a web server, no stable id exists, so the incarnation replaces the port.
+     */
+    private String id(Settings properties) {
+        if (StringUtils.hasText(properties.id())) {
+            return properties.id();
+        }
+        String name = isNamedByHost() ? host : machine.name();
+        return name.replaceAll("[^A-Za-z0-9._-]", "_") + ":"
+                + Objects.requireNonNullElse(fixedPort(), incarnation.substring(0, 8));
+    }
+
+    /** Returns the announced port, or null if the port is random or the node has no web server. */
+    private @Nullable String fixedPort() {
+        String port =
+                Objects.toString(properties.port(), context.getEnvironment().getProperty("server.port", "8080"));
+        return EmbeddedServer.willListen(context) && !port.equals("0") ? port : null;
+    }
+
+    private boolean hasConfiguredHost() {
+        return StringUtils.hasText(properties.host());
+    }
+
+    private boolean isNamedByHost() {
+        return hasConfiguredHost() && machine.isIdentifiedBy(host);
+    }
+
+    private HostScope hostScope() {
+        return HostScope.of(host, machine.kind());
+    }
+
+    /** Logs a warning if other hosts cannot reach the announced address, or if a promotion would not survive a deployment. */
+    public void warnAboutDefaults(Node announced, boolean manualElection) {
+        HostScope scope = hostScope();
+        boolean hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
+        boolean isIntended = scope == HostScope.LOOPBACK && hasLocalStore
+                || scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost();
+        if (announced.acceptsLinks() && scope != HostScope.ROUTABLE && !isIntended) {
+            log.warn(
+                    "Node {} announces {}, which is {}. Nodes on other hosts cannot call this node. Set ha.node.host to"
+                            + " an address that all nodes can reach, and ha.node.port if the port is mapped",
+                    id,
+                    announced.uri(),
+                    scope.description());
+        } else if (announced.acceptsLinks()
+                && scope == HostScope.LOOPBACK
+                && !hasConfiguredHost()
+                && endpoint.isDatabaseServer()) {
+            log.info(
+                    "Node {} announces the loopback address {} and reaches its database at {}, so all nodes must run on"
+                            + " this machine. If that URL is a proxy to a database that nodes on other hosts share, set"
+                            + " ha.security.key, and set ha.node.host to an address that all nodes can reach",
+                    id,
+                    announced.uri(),
+                    endpoint.address());
+        }
+        boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
+        boolean hasStableId = StringUtils.hasText(properties.id()) || hasStableName && fixedPort() != null;
+        if (manualElection && announced.mayBecomeMaster() && !hasStableId) {
+            log.warn(
+                    "Node {} has a default id, which can change with a restart or a new container. If this node is the"
+                            + " appointed master, the cluster then has no master until an operator promotes a node. Set ha.node.id",
+                    id);
+        }
+    }
+
+    /** Identifies the socket on which the web server listens, or returns null if there is none. */
+    @Nullable
+    String socket() {
+        EmbeddedServer.RunningServer server = runningServer();
+        return server == null || server.port() <= 0
+                ? null
+                : machine.socket(context.getEnvironment().getProperty("server.address", ""), server.port());
+    }
+
+    private EmbeddedServer.@Nullable RunningServer runningServer() {
+        EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
+        return embedded == null ? null : embedded.runningServer();
+    }
+
+    public String id() {
+        return id;
+    }
+
+    /** Returns the node's description for the time before the web server has started. */
+    public Node provisional() {
+        return node(URI.create("http://" + host));
+    }
+
+    /**
+     * Returns the description that other nodes see, including the directions in which this node uses links (connections
+     * between nodes). A node without links still executes schedules and durable tasks, and may become master.
+     */
+    Node complete(boolean inMemory, boolean linksEnabled, boolean hasKey) {
+        EmbeddedServer.RunningServer server = runningServer();
+        if (inMemory) {
+            return node(inMemory(server), linksEnabled ? NodeLinks.BOTH : NodeLinks.NONE);
+        }
+        LinkServerAdapter adapter =
+                context.getBeanProvider(LinkServerAdapter.class).getIfAvailable();
+        boolean listens = server != null && server.port() >= 0;
+        URI uri = server != null && listens
+                ? uri(server, adapter == null ? "" : adapter.path())
+                : URI.create("http://" + bracketed(host));
+        if (!linksEnabled) {
+            log.info("Node {} uses no links (ha.link.enabled=false), so its direct calls run only on this node", id);
+            return node(uri, NodeLinks.NONE);
+        }
+        String reason = unreachableReason(server, adapter);
+        if (reason == null) {
+            return node(uri, NodeLinks.BOTH);
+        }
+        // An unsuitable web server is probably a mistake, whereas an application without a server is a worker.
+        log.atLevel(listens && properties.acceptsTasks() ? Level.WARN : Level.INFO)
+                .log(
+                        "Node {} receives no direct calls from other nodes, because {}. Schedules and durable tasks are not affected{}",
+                        id,
+                        reason,
+                        hasKey ? "" : ". Without ha.security.key, its own direct calls run only on this node");
+        return node(uri, hasKey ? NodeLinks.OUTGOING : NodeLinks.NONE);
+    }
+
+    private Node node(URI uri, NodeLinks links) {
+        return node(uri).withLinks(links);
+    }
+
+    private URI uri(EmbeddedServer.RunningServer server, String path) {
+        String serverScheme = ServerTls.of(context.getEnvironment()) != null ? "https" : "http";
+        String scheme = Objects.requireNonNullElse(properties.scheme(), serverScheme);
+        int port = Objects.requireNonNullElse(properties.port(), server.port());
+        return URI.create(scheme + "://" + bracketed(host) + ":" + port + path);
+    }
+
+    /** Returns a unique address. Nodes in the same process need no server to reach each other. */
+    private URI inMemory(EmbeddedServer.@Nullable RunningServer server) {
+        return server != null && server.port() > 0
+                ? uri(server, "")
+                : URI.create("http://" + bracketed(host) + "/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
+    }
+
+    private static @Nullable String unreachableReason(
+            EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter adapter) {
+        if (server == null || server.port() < 0) {
+            return "it has no running web server";
+        }
+        return adapter != null
+                ? adapter.unsupportedReason(server)
+                : "its web server " + server.name()
+                        + " accepts no links. Use a servlet container with WebSocket support, or WebFlux on Netty "
+                        + "(spring-boot-starter-reactor-netty)";
+    }
+
+    private static String bracketed(String host) {
+        return host.contains(":") && !host.startsWith("[") ? "[" + host + "]" : host;
+    }
+
+    private Node node(URI uri) {
+        return new Node(
+                        id,
+                        incarnation,
+                        uri,
+                        NodeState.UP,
+                        properties.masterEligible(),
+                        properties.acceptsTasks(),
+                        properties.weight(),
+                        zone(),
+                        startedAt)
+                .withVersion(version())
+                .withLabels(properties.labels());
+    }
+
+    /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */
+    private @Nullable String zone() {
+        String configuredZone = properties.zone();
+        return configuredZone != null
+                ? configuredZone
+                : context.getEnvironment().getProperty("spring.cloud.loadbalancer.zone");
+    }
+
+    /** Returns the application's version, which Spring Boot reads from the jar's manifest by default. */
+    private @Nullable String version() {
+        String version = context.getEnvironment().getProperty("spring.application.version");
+        return StringUtils.hasText(version) ? OneLine.of(version, MAX_VERSION_LENGTH) : null;
+    }
+}
