@@ -72,8 +72,7 @@ public final class TaskStatistics {
     }
 
     Snapshot snapshot(long now) {
-        RecentDurations.SortedDurations durations = recentDurations.sorted();
-        BlockedCalls blocked = obstaclesByWait.values().stream()
+                BlockedCalls blocked = obstaclesByWait.values().stream()
                 .max(Comparator.comparingLong(obstacle -> now - obstacle.sinceNanos()))
                 .map(oldest -> new BlockedCalls(
                         // The oldest call may have stopped waiting since it was found.
@@ -87,8 +86,8 @@ public final class TaskStatistics {
                 perSecond,
                 failures.sum(),
                 retries.sum(),
-                durations.percentile(50),
-                durations.percentile(99),
+                recentDurations.percentile(50),
+                recentDurations.percentile(99),
                 blocked);
     }
 

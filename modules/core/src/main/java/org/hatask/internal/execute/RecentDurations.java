@@ -1,7 +1,7 @@
 package org.hatask.internal.execute;
 
+import java.util.stream.IntStream;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
@@ -27,34 +27,11 @@ public final class RecentDurations {
         return addedCount.get();
     }
 
-    /** Returns a sorted snapshot of the buffer. */
-    public SortedDurations sorted() {
-        long[] sorted = new long[lastNanos.length()];
-        int count = 0;
-        for (int i = 0; i < sorted.length; i++) {
-            long nanos = lastNanos.get(i);
-            if (nanos > 0) {
-                sorted[count++] = nanos;
-            }
-        }
-        Arrays.sort(sorted, 0, count);
-        return new SortedDurations(sorted, count);
-    }
+/** Returns the given percentile of the kept durations, or null if there are none. */
+public @Nullable Duration percentile(int percent) {
+long[] sorted = IntStream.range(0, lastNanos.length()).mapToLong(lastNanos::get).filter(nanos -> nanos > 0).sorted().toArray();
+int count = sorted.length;
+return count == 0 ? null : Duration.ofNanos(sorted[Math.min(count - 1, count * percent / 100)]);
+}
 
-    /** Durations in ascending order. */
-    public static final class SortedDurations {
-
-        private final long[] nanos;
-        private final int count;
-
-        private SortedDurations(long[] nanos, int count) {
-            this.nanos = nanos;
-            this.count = count;
-        }
-
-        /** Returns the percentile (0 to 100), or null if there are no durations. */
-        public @Nullable Duration percentile(int percent) {
-            return count == 0 ? null : Duration.ofNanos(nanos[Math.min(count - 1, count * percent / 100)]);
-        }
-    }
 }

@@ -13,7 +13,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -50,6 +49,9 @@ public final class TaskExecutor implements AutoCloseable {
     private static final long DRAIN_POLL_MILLIS = 2;
     private static final int DURATIONS_KEPT = 64;
 
+/** The shortest pause of a caller after a full queue. The caller lengthens its pauses while all nodes stay busy. */
+static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
+
     private final Mastership mastership;
     private final MasterAdmission masterAdmission;
     private final Supplier<Node> self;
@@ -77,18 +79,14 @@ public final class TaskExecutor implements AutoCloseable {
     /** Needs no limit of its own: {@link #remoteAttemptSlots} and the queues of the calling nodes limit the waiting calls. */
     private final KeyQueues keyQueues = new KeyQueues(Integer.MAX_VALUE);
 
-    private final Map<String, TaskThroughput> throughputs = new ConcurrentHashMap<>();
+
+/** For each task, how many local attempts still run although their callers have stopped waiting. */
+private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashMap<>();
+
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private volatile boolean closed;
     private volatile @Nullable String suspectReason;
 
-    /**
-     * The load counters of one task.
-     *
-     * @param completed the number of remote attempts that have finished
-     * @param abandoned the number of local attempts that still run although their callers have stopped waiting
-     */
-    private record TaskThroughput(LongAdder completed, RetryAfterEstimator retryAfter, AtomicInteger abandoned) {}
 
     /** Wraps the call of a task's method. */
     public interface Decorator {
@@ -177,18 +175,14 @@ public final class TaskExecutor implements AutoCloseable {
             return runningAttempt.outcome();
         }
         String task = runningAttempt.taskName();
-        TaskThroughput throughput = throughput(task);
-        boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
+                boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
         if (usesRemoteSlot && !remoteAttemptSlots.tryAcquire(task)) {
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
             return runningAttempt.outcome();
         }
         CompletableFuture<Outcome> releasedOutcome = runningAttempt.outcome().whenComplete((done, error) -> {
             if (usesRemoteSlot) {
-                if (runningAttempt.hasStarted()) {
-                    throughput.completed().increment();
-                }
-                remoteAttemptSlots.release(task);
+                                remoteAttemptSlots.release(task);
             }
         });
         TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
@@ -225,7 +219,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (runningAttempt.outcome().isDone()) {
             return runningAttempt.outcome();
         }
-        AtomicInteger abandoned = throughput(runningAttempt.taskName()).abandoned();
+        AtomicInteger abandoned = abandonedAttempts.computeIfAbsent(runningAttempt.taskName(), task -> new AtomicInteger());
         boolean blocking = !attempt.task().async();
         // The transaction of a test is never committed, so only the test's own thread can see the test's data.
         boolean onCallerThread = inTestTransaction.getAsBoolean();
@@ -315,12 +309,6 @@ public final class TaskExecutor implements AutoCloseable {
         }
     }
 
-    private TaskThroughput throughput(String task) {
-        return throughputs.computeIfAbsent(
-                task,
-                name -> new TaskThroughput(
-                        new LongAdder(), new RetryAfterEstimator(nanoTime.getAsLong()), new AtomicInteger()));
-    }
 
     private Outcome.Refused busyRefusal(RunningAttempt runningAttempt) {
         int threads = settings.threads();
@@ -331,10 +319,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (drains.isShuttingDown()) {
             return new Outcome.Refused(Refusal.DRAINING, message);
         }
-        TaskThroughput throughput = throughput(runningAttempt.taskName());
-        long completed = throughput.completed().sum();
-        return new Outcome.Refused(
-                Refusal.BUSY, message, throughput.retryAfter().estimate(nanoTime.getAsLong(), completed, waiting));
+        return new Outcome.Refused(Refusal.BUSY, message, PAUSE_WHEN_BUSY);
     }
 
     /** Registers the attempt. If this node refuses the attempt, the outcome is already complete on return. */
@@ -551,10 +536,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private void watch() {
         long now = nanoTime.getAsLong();
-        throughputs.forEach((task, throughput) -> throughput
-                .retryAfter()
-                .sample(now, throughput.completed().sum(), remoteAttemptSlots.used(task) >= settings.threads()));
-        for (RunningAttempt runningAttempt : runningAttempts) {
+                for (RunningAttempt runningAttempt : runningAttempts) {
             Throwable error = runningAttempt.engineError();
             if (error == null) {
                 stopIfOverdue(runningAttempt, now);
@@ -584,7 +566,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns the attempts whose method still runs at least this long after its timeout. */
     public List<Overrun> overruns(Duration atLeast) {
-        List<Overrun> found = List.of();
+        List<Overrun> found = new ArrayList<>();
         long now = nanoTime.getAsLong();
         for (RunningAttempt runningAttempt : runningAttempts) {
             Attempt attempt = runningAttempt.details();
@@ -594,8 +576,7 @@ public final class TaskExecutor implements AutoCloseable {
                     now - attempt.deadlineNanos(),
                     runningFor.minus(attempt.task().timeout()).toNanos()));
             if (excess.compareTo(atLeast) >= 0) {
-                found = found.isEmpty() ? new ArrayList<>() : found;
-                found.add(new Overrun(attempt, runningFor, excess));
+                                found.add(new Overrun(attempt, runningFor, excess));
             }
         }
         return found;
@@ -737,7 +718,7 @@ public final class TaskExecutor implements AutoCloseable {
     /** Returns the median duration of the task's recent successful attempts on this node, or null if there are none. */
     public @Nullable Duration usualDuration(String taskName) {
         RecentDurations recentDurations = durations.get(taskName);
-        return recentDurations == null ? null : recentDurations.sorted().percentile(50);
+        return recentDurations == null ? null : recentDurations.percentile(50);
     }
 
     /** Returns how often the task has succeeded on this node. */

@@ -366,7 +366,7 @@ class TaskExecutorTest {
         assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}))
                 .succeedsWithin(LONG)
                 .isInstanceOfSatisfying(Outcome.Refused.class, refused -> assertThat(refused.retryAfter())
-                        .isBetween(RetryAfterEstimator.SHORTEST, RetryAfterEstimator.LONGEST));
+                        .isEqualTo(TaskExecutor.PAUSE_WHEN_BUSY));
     }
 
     @Test
