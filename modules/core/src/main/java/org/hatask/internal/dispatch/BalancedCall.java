@@ -9,7 +9,6 @@ import org.hatask.spi.CandidateRequest;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultRequest;
-import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.client.loadbalancer.Response;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
 import reactor.core.publisher.Mono;
@@ -22,9 +21,6 @@ record BalancedCall(
         String taskName, Balance balance, @Nullable String key, List<Node> nodes, Strategies builtIn)
         implements CandidateRequest {
 
-    static BalancedCall of(Request<?> request) {
-        return (BalancedCall) request.getContext();
-    }
 
     /** Asks a strategy for a node. Returns empty if the strategy chooses none. */
     Optional<Node> chooseWith(ReactiveLoadBalancer<ServiceInstance> strategy) {

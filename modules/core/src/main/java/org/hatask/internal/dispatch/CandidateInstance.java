@@ -4,9 +4,6 @@ import java.net.URI;
 import java.util.Map;
 import org.hatask.internal.cluster.Node;
 import org.springframework.cloud.client.ServiceInstance;
-import org.springframework.cloud.client.loadbalancer.DefaultResponse;
-import org.springframework.cloud.client.loadbalancer.Response;
-import reactor.core.publisher.Mono;
 
 /**
  * Presents a node to Spring Cloud LoadBalancer. Two instances are equal if they have the same incarnation, which is one
@@ -15,10 +12,6 @@ import reactor.core.publisher.Mono;
  */
 public record CandidateInstance(Node node) implements ServiceInstance {
 
-    /** Returns the response of a strategy that has chosen this node. */
-    static Mono<Response<ServiceInstance>> response(Node chosen) {
-        return Mono.just(new DefaultResponse(new CandidateInstance(chosen)));
-    }
 
     @Override
     public String getInstanceId() {

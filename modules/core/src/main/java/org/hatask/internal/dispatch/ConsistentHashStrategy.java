@@ -1,12 +1,9 @@
 package org.hatask.internal.dispatch;
 
-import java.util.Objects;
+import java.util.Comparator;
+import java.util.Collections;
+import java.util.List;
 import org.hatask.internal.cluster.Node;
-import org.springframework.cloud.client.ServiceInstance;
-import org.springframework.cloud.client.loadbalancer.Request;
-import org.springframework.cloud.client.loadbalancer.Response;
-import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
-import reactor.core.publisher.Mono;
 
 /**
  * Chooses the same node for all calls with the same {@code @TaskKey} argument (the key), by {@linkplain Rendezvous
@@ -15,24 +12,15 @@ import reactor.core.publisher.Mono;
  *
  * <p>All nodes must compute the same scores on any JVM, so this class uses {@link StrictMath}.
  */
-final class ConsistentHashStrategy implements ReactorServiceInstanceLoadBalancer {
+final class ConsistentHashStrategy   {
 
-    @Override
-    public Mono<Response<ServiceInstance>> choose(@SuppressWarnings("rawtypes") Request request) {
-        BalancedCall call = BalancedCall.of(request);
-        long hash = Rendezvous.hash(Objects.requireNonNullElse(call.key(), ""));
-        Node highest = call.nodes().get(0);
-        double highestScore = Double.NEGATIVE_INFINITY;
-        for (Node node : call.nodes()) {
-            double score = score(hash, node);
-            // Candidates are ordered by id, so all nodes break a tie in the same way.
-            if (score > highestScore) {
-                highestScore = score;
-                highest = node;
-            }
-        }
-        return CandidateInstance.response(highest);
-    }
+private ConsistentHashStrategy() {}
+
+/** Chooses the highest score. Candidates are ordered by id, so all nodes break a tie in the same way. */
+static Node choose(String key, List<Node> candidates) {
+long hash = Rendezvous.hash(key);
+return Collections.max(candidates, Comparator.comparingDouble(node -> score(hash, node)));
+}
 
     static double score(long keyHash, Node node) {
         long mixed = Rendezvous.score(keyHash, node.id());

@@ -1,7 +1,8 @@
 package org.hatask.internal.dispatch;
 
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -11,7 +12,6 @@ import java.util.function.ToDoubleFunction;
 import org.hatask.Balance;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
-import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 
 /**
  * Holds the built-in load balancing strategies. If zones are preferred, a strategy sees only the candidates in this
@@ -24,7 +24,9 @@ public final class Strategies {
     private final NodeLoads loads;
     private final int localThreads;
     private final boolean preferZone;
-    private final Map<Balance, ReactorServiceInstanceLoadBalancer> strategies = new EnumMap<>(Balance.class);
+private final IntUnaryOperator random;
+private final WeightedStrategy weighted = new WeightedStrategy();
+private final Map<String, AtomicInteger> turnsByTask = new ConcurrentHashMap<>();
 
     /**
      * @param self supplies this node
@@ -39,30 +41,46 @@ public final class Strategies {
         this.loads = loads;
         this.localThreads = localThreads;
         this.preferZone = preferZone;
-        ReactorServiceInstanceLoadBalancer leastActive = new LeastActiveStrategy(loads::load, random);
-        strategies.put(Balance.ROUND_ROBIN, new RoundRobinStrategy(random));
-        strategies.put(Balance.RANDOM, request -> {
-            List<Node> nodes = BalancedCall.of(request).nodes();
-            return CandidateInstance.response(nodes.get(random.applyAsInt(nodes.size())));
-        });
-        strategies.put(Balance.WEIGHTED, new WeightedStrategy());
-        strategies.put(Balance.LEAST_ACTIVE, leastActive);
-        strategies.put(Balance.CONSISTENT_HASH, new ConsistentHashStrategy());
-        strategies.put(
-                Balance.LOCAL_FIRST,
-                new LocalFirstStrategy(
-                        node -> node.isSameProcessAs(self.get()), loads::load, localThreads, leastActive));
+        this.random = random;
     }
 
     /** Chooses one of the candidates. The list must not be empty. */
-    Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
-        List<Node> preferredNodes = inZone(balance, candidates);
-        return preferredNodes.size() == 1
-                ? preferredNodes.get(0)
-                : new BalancedCall(task, balance, key, preferredNodes, this)
-                        .chooseWith(strategy(balance))
-                        .orElseThrow();
-    }
+Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
+List<Node> nodes = inZone(balance, candidates);
+if (nodes.size() == 1) { return nodes.get(0); }
+return switch (balance) {
+case DEFAULT, ROUND_ROBIN -> nextInTurn(task, nodes);
+case RANDOM -> nodes.get(random.applyAsInt(nodes.size()));
+case WEIGHTED -> weighted.choose(task, nodes);
+case LEAST_ACTIVE -> lessActiveOfTwo(nodes);
+case CONSISTENT_HASH -> ConsistentHashStrategy.choose(key == null ? "" : key, nodes);
+case LOCAL_FIRST -> selfUnlessBusy(nodes);
+};
+}
+
+    /**
+     * Chooses each node in turn. With one counter for all tasks, two alternating tasks would each use only half of the
+     * nodes. A counter starts at a random value, so that not all callers start with the same node.
+     */
+private Node nextInTurn(String task, List<Node> nodes) {
+AtomicInteger turn = turnsByTask.computeIfAbsent(task, name -> new AtomicInteger(random.applyAsInt(1024)));
+return nodes.get(Math.floorMod(turn.getAndIncrement(), nodes.size()));
+}
+
+    /**
+     * Compares two random nodes. The load of other nodes is slightly out of date. So if all nodes were compared, every
+     * caller would choose the same node and overload it.
+     */
+private Node lessActiveOfTwo(List<Node> nodes) {
+int first = random.applyAsInt(nodes.size());
+Node one = nodes.get(first);
+Node other = nodes.get((first + 1 + random.applyAsInt(nodes.size() - 1)) % nodes.size());
+return loads.load(other) < loads.load(one) ? other : one;
+}
+
+private Node selfUnlessBusy(List<Node> nodes) {
+return nodes.stream().filter(node -> node.isSameProcessAs(self.get()) && loads.load(node) < localThreads).findFirst().orElseGet(() -> lessActiveOfTwo(nodes));
+}
 
     /** Returns the candidates in the preferred zone, or all candidates if that zone has none. */
     private List<Node> inZone(Balance balance, List<Node> candidates) {
@@ -120,11 +138,4 @@ public final class Strategies {
         };
     }
 
-    private ReactorServiceInstanceLoadBalancer strategy(Balance balance) {
-        ReactorServiceInstanceLoadBalancer strategy = strategies.get(balance);
-        if (strategy == null) {
-            throw new IllegalArgumentException(balance + " is not a strategy");
-        }
-        return strategy;
-    }
 }
