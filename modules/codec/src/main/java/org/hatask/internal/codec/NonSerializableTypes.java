@@ -14,7 +14,6 @@ import java.nio.file.FileSystem;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.Statement;
-import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
@@ -115,15 +114,9 @@ final class NonSerializableTypes {
         if (ByteArrayResource.class.isAssignableFrom(type)) {
             return false;
         }
-        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || hasProcessBoundName(type);
+        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || Supertypes.include(type, PROCESS_BOUND_NAMES);
     }
 
-    private static boolean hasProcessBoundName(@Nullable Class<?> type) {
-        return type != null
-                && (PROCESS_BOUND_NAMES.contains(type.getName())
-                        || hasProcessBoundName(type.getSuperclass())
-                        || Arrays.stream(type.getInterfaces()).anyMatch(NonSerializableTypes::hasProcessBoundName));
-    }
 
     /** Checks a declared type like {@link #findProblem}, but considers that the values may be instances of subtypes. */
     static @Nullable String findProblemOfDeclaredType(Class<?> type) {

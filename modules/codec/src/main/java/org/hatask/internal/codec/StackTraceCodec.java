@@ -1,5 +1,6 @@
 package org.hatask.internal.codec;
 
+import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -81,14 +82,9 @@ final class StackTraceCodec {
         if (KotlinObjectShape.of(error.getClass()) != null) {
             return; // The trace of this shared instance would grow with every call.
         }
-        StackTraceElement[] localFrames = new Throwable().getStackTrace();
-        int firstCallerFrame = 0;
-        while (firstCallerFrame < localFrames.length && isEngine(localFrames[firstCallerFrame].getClassName())) {
-            firstCallerFrame++;
-        }
-        List<StackTraceElement> joinedFrames = new ArrayList<>(Arrays.asList(ThrowableAccess.trace(error)));
-        joinedFrames.addAll(Arrays.asList(localFrames).subList(firstCallerFrame, localFrames.length));
-        ThrowableAccess.setTrace(error, joinedFrames.toArray(StackTraceElement[]::new));
+        Stream<StackTraceElement> callerFrames = Arrays.stream(new Throwable().getStackTrace()).dropWhile(frame -> isEngine(frame.getClassName()));
+Stream<StackTraceElement> joinedFrames = Stream.concat(Arrays.stream(ThrowableAccess.trace(error)), callerFrames);
+ThrowableAccess.setTrace(error, joinedFrames.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {

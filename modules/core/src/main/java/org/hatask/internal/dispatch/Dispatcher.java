@@ -1,5 +1,6 @@
 package org.hatask.internal.dispatch;
 
+import java.util.concurrent.atomic.AtomicLong;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
@@ -66,7 +67,11 @@ public final class Dispatcher implements AutoCloseable {
     private final TaskObserver observer;
     private final Execution.Environment environment;
     private final Map<String, TaskCallState> statesByTask = new ConcurrentHashMap<>();
-    private final TaskIds taskIds;
+
+/** The incarnation of this node starts the id of each call, so ids never repeat in a cluster. */
+private final String idPrefix;
+
+private final AtomicLong lastId = new AtomicLong();
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     /**
@@ -118,7 +123,7 @@ public final class Dispatcher implements AutoCloseable {
         this.callbacks = callbacks;
         this.copier = copier;
         this.observer = observer;
-        this.taskIds = new TaskIds(cluster.view().self().incarnation());
+        this.idPrefix = cluster.view().self().incarnation() + "-";
         Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
         this.explainer = new Explainer(chooser, healthGate, budget, System::nanoTime, Clock.systemUTC());
         cluster.addListener((before, after) -> {
@@ -175,7 +180,7 @@ public final class Dispatcher implements AutoCloseable {
             @Nullable Object[] arguments,
             ValueCopier.ArgumentSnapshot snapshot,
             int depth) {
-        String taskId = taskIds.next();
+        String taskId = idPrefix + lastId.incrementAndGet();
         long startNanos = System.nanoTime();
         CallObserver observed = observer.callStarted(task, taskId);
         AllNodesCall call = new AllNodesCall();
@@ -494,7 +499,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private Execution newExecution(TaskDefinition task, TaskCallState state, @Nullable Object[] arguments, int depth) {
-        String taskId = taskIds.next();
+        String taskId = idPrefix + lastId.incrementAndGet();
         return newExecution(task, taskId, state, arguments, depth, () -> observer.callStarted(task, taskId));
     }
 

@@ -72,7 +72,7 @@ public final class NodeLoads implements ReportListener {
         if (listedCount == 0) {
             return report.inFlight();
         }
-        String ownIdPrefix = TaskIds.prefix(self.get().incarnation());
+        String ownIdPrefix = self.get().incarnation() + "-";
         long ownCount = report.running().stream()
                 .filter(task -> task.taskId().startsWith(ownIdPrefix))
                 .count();

@@ -55,20 +55,6 @@ public final class RetryBudget {
         return !reserve(Duration.ZERO).isNegative();
     }
 
-    private synchronized boolean acquireNow() {
-        refill();
-        if (earnedByCalls >= 1) {
-            earnedByCalls -= 1;
-            return true;
-        }
-        // The two kinds of credit together may be enough for one retry.
-        if (earnedByTime >= 1 - earnedByCalls) {
-            earnedByTime -= 1 - earnedByCalls;
-            earnedByCalls = 0;
-            return true;
-        }
-        return false;
-    }
 
     /**
      * Takes the credit for one retry, borrowing from future per-second credit if necessary.
@@ -84,17 +70,15 @@ public final class RetryBudget {
     }
 
     private synchronized Duration reserveNow(Duration atMost) {
-        if (acquireNow()) {
-            return Duration.ZERO;
-        }
-        double missingCredit = 1 - earnedByCalls - earnedByTime;
-        if (perSecond == 0 || missingCredit / perSecond > atMost.toNanos() / 1e9) {
-            return Duration.ofNanos(-1);
-        }
-        // Borrow: the credit becomes negative, and returns to zero during the returned delay.
-        earnedByTime -= 1 - earnedByCalls;
-        earnedByCalls = 0;
-        return Duration.ofNanos((long) Math.ceil(missingCredit / perSecond * 1e9));
+        refill();
+double fromCalls = Math.min(1, earnedByCalls);
+double missingCredit = fromCalls == 1 ? 0 : 1 - fromCalls - earnedByTime;
+double waitSeconds = missingCredit > 0 ? missingCredit / perSecond : 0;
+if (waitSeconds > atMost.toNanos() / 1e9) { return Duration.ofNanos(-1); }
+// Missing credit is borrowed: it becomes negative, and returns to zero during the returned delay.
+earnedByTime -= 1 - fromCalls;
+earnedByCalls -= fromCalls;
+return Duration.ofNanos((long) Math.ceil(waitSeconds * 1e9));
     }
 
     private void deny() {

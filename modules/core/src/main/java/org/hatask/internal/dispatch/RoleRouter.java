@@ -128,22 +128,12 @@ public final class RoleRouter {
         if (!missingLabels.isEmpty()) {
             return "the node lacks " + Labels.describe(missingLabels);
         }
-        String wrongRole =
-                switch (task.role()) {
-                    case MASTER ->
-                        view.isMaster(node, partition)
-                                ? null
-                                : "the task requires the master of " + partition + ", and the node is not that master";
-                    case WORKER ->
-                        view.isMaster(node) ? "the task requires a worker, and the node is the master" : null;
-                    case ANY, ALL -> null;
-                };
-        if (wrongRole == null && !view.self().canCall(node)) {
+        if (!hasRole(view, node, task.role(), partition)) {
+return task.role() == Role.MASTER ? "the task requires the master of " + partition + ", and the node is not that master" : "the task requires a worker, and the node is the master"; }
+if ( !view.self().canCall(node)) {
             return MissingLinks.describe(view.self(), List.of(node));
         }
-        return wrongRole != null
-                ? wrongRole
-                : node.findIncompatibility(task.nameOn(node), task.signature())
+        return   node.findIncompatibility(task.nameOn(node), task.signature())
                         .map(incompatibility -> "the node " + incompatibility)
                         .orElse(null);
     }

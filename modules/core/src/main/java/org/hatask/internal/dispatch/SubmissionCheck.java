@@ -1,5 +1,7 @@
 package org.hatask.internal.dispatch;
 
+import java.util.Set;
+import org.hatask.internal.codec.Supertypes;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -152,11 +154,7 @@ public final class SubmissionCheck {
 
     /** Compares names, because {@code MethodValidationInterceptor} cannot be used without Bean Validation. */
     private static boolean isValidation(Advisor advisor) {
-        for (Class<?> type = advisor.getAdvice().getClass(); type != null; type = type.getSuperclass()) {
-            if (type.getName().equals("org.springframework.validation.beanvalidation.MethodValidationInterceptor")) {
-                return true;
-            }
-        }
-        return false;
+        String validation = "org.springframework.validation.beanvalidation.MethodValidationInterceptor";
+return Supertypes.include(advisor.getAdvice().getClass(), Set.of(validation));
     }
 }

@@ -15,10 +15,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     }
 
     private static CallObserver both(CallObserver outer, CallObserver inner) {
-        if (outer == CallObserver.NONE || inner == CallObserver.NONE) {
-            return outer == CallObserver.NONE ? inner : outer;
-        }
-        return new CallObserver() {
+                return new CallObserver() {
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
                 return both(outer.attemptStarted(node, attempt, isLocal), inner.attemptStarted(node, attempt, isLocal));
@@ -38,10 +35,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     }
 
     private static AttemptObserver both(AttemptObserver outer, AttemptObserver inner) {
-        if (outer == AttemptObserver.NONE || inner == AttemptObserver.NONE) {
-            return outer == AttemptObserver.NONE ? inner : outer;
-        }
-        return new AttemptObserver() {
+                return new AttemptObserver() {
             @Override
             public Trace trace() {
                 return inner.trace() == Trace.NONE ? outer.trace() : inner.trace();
@@ -59,10 +53,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         RunObserver outer = first.runStarted(attempt, origin);
         RunObserver inner = second.runStarted(attempt, origin);
-        if (outer == RunObserver.NONE || inner == RunObserver.NONE) {
-            return outer == RunObserver.NONE ? inner : outer;
-        }
-        return new RunObserver() {
+                return new RunObserver() {
             @Override
             public void returned() {
                 inner.returned();

@@ -1,6 +1,6 @@
 package org.hatask.internal.execute;
 
-import java.util.Arrays;
+import org.hatask.internal.codec.Supertypes;
 import java.util.Set;
 
 /** Lists the types of Spring Security that hold credentials. Uses class names, because all its modules are optional. */
@@ -24,9 +24,6 @@ final class CredentialTypes {
 
     /** Returns whether the class is one of these types or a subtype. */
     static boolean includes(Class<?> type) {
-        Class<?> parent = type.getSuperclass();
-        return NAMES.contains(type.getName())
-                || parent != null && includes(parent)
-                || Arrays.stream(type.getInterfaces()).anyMatch(CredentialTypes::includes);
+        return Supertypes.include(type, NAMES);
     }
 }

@@ -1,9 +1,8 @@
 package org.hatask.internal.execute;
 
+import org.hatask.internal.codec.Supertypes;
 import java.io.Serializable;
-import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
@@ -49,8 +48,7 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
     /** Recognizes aspects, which include those of Resilience4j, and the interceptors of Spring and Spring Retry. */
     private static boolean mayRetry(Advice advice) {
         return advice instanceof AspectJAroundAdvice
-                || Stream.<Class<?>>iterate(advice.getClass(), Objects::nonNull, Class::getSuperclass)
-                        .anyMatch(type -> RETRY_INTERCEPTORS.contains(type.getName()));
+                || Supertypes.include(advice.getClass(), RETRY_INTERCEPTORS);
     }
 
     @Override

@@ -37,11 +37,7 @@ public final class Nesting {
         try {
             return work.get();
         } finally {
-            if (outerDepth == null) {
-                CONTINUED_DEPTH.remove();
-            } else {
-                CONTINUED_DEPTH.set(outerDepth);
-            }
+            CONTINUED_DEPTH.set(outerDepth);
         }
     }
 }

@@ -1,12 +1,12 @@
 package org.hatask.internal.execute;
 
+import java.nio.charset.StandardCharsets;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -202,12 +202,8 @@ public final class StateCodec implements ArgumentCodec {
     /** Writes a JSON string, which cannot be confused with a result because every result is a JSON array. */
     @Override
     public byte[] writeLostResult(String why) {
-        byte[] quoted = JsonStringEncoder.getInstance().quoteAsUTF8(why);
-        return ByteBuffer.allocate(quoted.length + 2)
-                .put((byte) '"')
-                .put(quoted)
-                .put((byte) '"')
-                .array();
+        String escaped = new String(JsonStringEncoder.getInstance().quoteAsString(why));
+return ('"' + escaped + '"').getBytes(StandardCharsets.UTF_8);
     }
 
     private static String readLostMessage(byte[] json) {

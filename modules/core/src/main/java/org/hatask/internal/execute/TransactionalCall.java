@@ -1,10 +1,10 @@
 package org.hatask.internal.execute;
 
-import java.util.Objects;
+import java.util.Set;
+import org.hatask.internal.codec.Supertypes;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
-import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 
@@ -17,8 +17,7 @@ final class TransactionalCall {
     private TransactionalCall() {}
 
     static boolean isTransactionAdvice(Object advice) {
-        return Stream.<Class<?>>iterate(advice.getClass(), Objects::nonNull, Class::getSuperclass)
-                .anyMatch(type -> type.getName().equals(ADVICE));
+        return Supertypes.include(advice.getClass(), Set.of(ADVICE));
     }
 
     /** Calls the method. If the task is stored and the method succeeds, the transaction also stores that success. */
