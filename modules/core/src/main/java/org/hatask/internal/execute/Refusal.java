@@ -1,6 +1,6 @@
 package org.hatask.internal.execute;
 
-/** Why a node did not start an attempt. */
+/** Why a node did not start an attempt. The order of the constants is part of the wire protocol. */
 public enum Refusal {
     /** The node's queue is full. */
     BUSY,
@@ -16,10 +16,10 @@ public enum Refusal {
     UNKNOWN_TASK,
     /** The node could not deserialize the arguments. */
     BAD_ARGUMENTS,
-    /** A task is stuck on the node, so the node accepts no attempts until that task has finished. */
-    SUSPECT,
     /** The deadline passed before the attempt could start. */
     TOO_LATE,
+    /** A task is stuck on the node, so the node accepts no attempts until that task has finished. */
+    SUSPECT,
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 

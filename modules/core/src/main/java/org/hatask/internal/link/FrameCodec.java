@@ -47,7 +47,6 @@ final class FrameCodec {
     static final int FRAGMENT_HEADER_LENGTH = 4 + 1 + 1;
 
     private static final int TIMESTAMPS_LENGTH = 8 + 8 + 8;
-    private static final int EPOCH_LENGTH = 8;
 
     private FrameCodec() {}
 
@@ -75,7 +74,7 @@ final class FrameCodec {
             return out.putLong(error.correlationId()).toFrame(ERROR, error.json());
         } else if (frame instanceof Frame.Refused refused) {
             return out.putLong(refused.correlationId())
-                    .putByte(encodeRefusal(refused.refusal()))
+                    .putByte(refused.refusal().ordinal() + 1)
                     .putInt(refused.retryAfterMillis())
                     .putBlock(encodeText(refused.message()))
                     .toFrame(REFUSED);
@@ -150,13 +149,12 @@ final class FrameCodec {
     static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps timestamps) {
         int size = heartbeat.length + TIMESTAMPS_LENGTH;
         return ByteBuffer.allocate(size)
-                .put(heartbeat, 0, heartbeat.length - EPOCH_LENGTH)
+                .put(heartbeat)
                 .putInt(0, size - 4)
                 .putLong(timestamps.sent())
                 .putLong(timestamps.echo())
                 .putLong(timestamps.held())
-                .put(heartbeat, heartbeat.length - EPOCH_LENGTH, EPOCH_LENGTH)
-                .array();
+                                .array();
     }
 
     private static byte[] encodeName(String value, int max, String field) {
@@ -258,10 +256,9 @@ final class FrameCodec {
             overdue.add(new OverdueTask(
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
-        Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
-        // The epoch is an optional last field.
-        long epoch = in.remaining() < EPOCH_LENGTH ? NodeReport.UNKNOWN_EPOCH : in.getLong();
-        // Skip the fields that a later version may append.
+        long epoch = in.getLong();
+Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+                // Skip the fields that a later version may append.
         in.position(in.limit());
         String suspect = isSuspect ? reason : null;
         return new Frame.Heartbeat(
@@ -327,28 +324,9 @@ final class FrameCodec {
         return OneLine.of(text);
     }
 
-    /** Returns the wire code, which does not depend on the order of the enum constants. */
-    private static byte encodeRefusal(Refusal refusal) {
-        return switch (refusal) {
-            case BUSY -> 1;
-            case DRAINING -> 2;
-            case NOT_MASTER -> 3;
-            case STALE_EPOCH -> 4;
-            case NOT_ACCEPTING -> 5;
-            case UNKNOWN_TASK -> 6;
-            case BAD_ARGUMENTS -> 7;
-            case TOO_LATE -> 8;
-            case SUSPECT -> 9;
-            case NOT_RECEIVED -> 10;
-        };
-    }
 
     private static Refusal decodeRefusal(byte code) throws MalformedFrameException {
-        for (Refusal refusal : Refusal.values()) {
-            if (encodeRefusal(refusal) == code) {
-                return refusal;
-            }
-        }
-        throw new MalformedFrameException("an invalid refusal code");
+        Refusal[] refusals = Refusal.values();
+return refusals[inRange(code, 1, refusals.length, "refusal code") - 1];
     }
 }

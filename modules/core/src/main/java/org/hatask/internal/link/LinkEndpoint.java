@@ -1,7 +1,6 @@
 package org.hatask.internal.link;
 
 import java.nio.ByteBuffer;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.link.Handshake.FailedException;
 import org.hatask.internal.link.MessageAssembler.TooLargeException;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,6 @@ abstract class LinkEndpoint {
     private static final Logger log = LoggerFactory.getLogger(LinkEndpoint.class);
 
     private final MessageAssembler assembler = new MessageAssembler();
-    private final AtomicBoolean textReceived = new AtomicBoolean();
     private @Nullable Wire wire;
     /** Whether the connection was given up before the handshake completed. */
     private boolean abandoned;
@@ -78,35 +76,25 @@ abstract class LinkEndpoint {
                 onHandshakeMessage(message);
             }
         } catch (TooLargeException e) {
-            if (establishedLink != null) {
-                log.warn(
-                        "Closing the {}: the peer sent {}. A new link is opened when needed. "
-                                + "Check for a proxy between the nodes that changes WebSocket messages",
-                        establishedLink,
-                        e.getMessage());
-                establishedLink.close(
-                        CloseCode.TOO_BIG, establishedLink + " was closed: the peer sent " + e.getMessage());
-            } else {
-                reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
-            }
+reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
+closeAfterInvalidMessage(CloseCode.TOO_BIG, String.valueOf(e.getMessage()));
         } catch (FailedException e) {
             reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
         }
     }
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
-    final void onText() {
-        reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
-        Link establishedLink = link;
-        if (establishedLink != null && textReceived.compareAndSet(false, true)) {
-            log.warn(
-                    "Closing the {}: the peer sent a text message, and the protocol allows only binary"
-                            + ". A new link is opened when needed. Check for a proxy between the nodes that changes WebSocket messages",
-                    establishedLink);
-            establishedLink.close(
-                    CloseCode.CANNOT_ACCEPT, establishedLink + " was closed: the peer sent a text message");
-        }
-    }
+final void onText() {
+reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
+closeAfterInvalidMessage(CloseCode.CANNOT_ACCEPT, "a text message");
+}
+
+private void closeAfterInvalidMessage(CloseCode code, String description) {
+Link establishedLink = link;
+if (establishedLink != null && establishedLink.isOpen()) {
+log.warn("Closing the {}: the peer sent {}. A new link is opened when needed. " + "Check for a proxy between the nodes that changes WebSocket messages", establishedLink, description);
+establishedLink.close(code, establishedLink + " was closed: the peer sent " + description);
+} }
 
     private void onHandshakeMessage(ByteBuffer message) throws FailedException {
         Wire current;

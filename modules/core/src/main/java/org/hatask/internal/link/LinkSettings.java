@@ -41,15 +41,9 @@ public record LinkSettings(
     public LinkSettings {
         requirePositive(connectTimeout, "connect-timeout");
         requirePositive(heartbeatInterval, "heartbeat-interval");
-        requirePositive(departedIdle, "departed-idle");
-        requirePositive(flushTimeout, "flush-timeout");
-        requireAtLeast(1, missedHeartbeats, "missed-heartbeats");
-        requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
-        requireAtLeast(MIN_MESSAGE_SIZE, sendQueueSize, "send-queue-size");
-        requireAtLeast(maxMessageSize, maxWaiting, "max-waiting");
-        requireAtLeast(1, maxHandshakes, "max-handshakes");
-        requireAtLeast(1, maxServed, "max-served");
-    }
+                                requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
+                requireAtLeast(maxMessageSize, maxWaiting, "max-waiting");
+                    }
 
     public static LinkSettings defaults() {
         return new LinkSettings(

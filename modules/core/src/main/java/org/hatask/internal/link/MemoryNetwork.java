@@ -1,7 +1,6 @@
 package org.hatask.internal.link;
 
 import java.net.URI;
-import java.security.SecureRandom;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -12,16 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class MemoryNetwork {
 
-    private static final int KEY_BYTES = 32;
 
     private final Set<MemoryPort> ports = ConcurrentHashMap.newKeySet();
-    private final ClusterKeys keys;
+    private final ClusterKeys keys = ClusterKeys.random();
 
-    public MemoryNetwork() {
-        byte[] key = new byte[KEY_BYTES];
-        new SecureRandom().nextBytes(key);
-        this.keys = ClusterKeys.of(key);
-    }
 
     /** Returns the random cluster key that all nodes of this network share. */
     public ClusterKeys keys() {

@@ -1,15 +1,14 @@
 package org.hatask.internal.link;
 
-import java.math.BigInteger;
+import java.security.spec.X509EncodedKeySpec;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
-import java.security.interfaces.XECPublicKey;
-import java.security.spec.NamedParameterSpec;
-import java.security.spec.XECPublicKeySpec;
 import java.util.Arrays;
 import javax.crypto.KeyAgreement;
 
@@ -17,6 +16,9 @@ import javax.crypto.KeyAgreement;
 final class X25519 {
 
     static final int LENGTH = 32;
+
+/** The bytes before the key in its X.509 encoding (RFC 8410, section 4). */
+private static final byte[] X509_HEADER = HexFormat.of().parseHex("302a300506032b656e032100");
 
     private X25519() {}
 
@@ -42,24 +44,13 @@ final class X25519 {
     }
 
     static byte[] bytes(PublicKey key) {
-        byte[] number = ((XECPublicKey) key).getU().toByteArray();
-        int length = Math.min(number.length, LENGTH);
-        byte[] bytes = Arrays.copyOfRange(number, number.length - length, number.length);
-        return Arrays.copyOf(reversed(bytes), LENGTH);
+        byte[] encoded = key.getEncoded();
+return Arrays.copyOfRange(encoded, encoded.length - LENGTH, encoded.length);
     }
 
     static PublicKey publicKey(byte[] bytes) throws GeneralSecurityException {
-        byte[] number = reversed(bytes);
-        number[0] &= 0x7f; // The RFC requires masking the most significant bit.
-        return KeyFactory.getInstance("X25519")
-                .generatePublic(new XECPublicKeySpec(NamedParameterSpec.X25519, new BigInteger(1, number)));
+        byte[] encoded = ByteBuffer.allocate(X509_HEADER.length + LENGTH).put(X509_HEADER).put(bytes).array();
+return KeyFactory.getInstance("X25519").generatePublic(new X509EncodedKeySpec(encoded));
     }
 
-    private static byte[] reversed(byte[] bytes) {
-        byte[] reversed = new byte[bytes.length];
-        for (int i = 0; i < bytes.length; i++) {
-            reversed[i] = bytes[bytes.length - 1 - i];
-        }
-        return reversed;
-    }
 }

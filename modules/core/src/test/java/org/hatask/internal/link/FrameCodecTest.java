@@ -131,10 +131,7 @@ class FrameCodecTest {
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))
                 .containsExactly(beat);
-        // An older node omits the epoch.
-        assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length - 8)))))
-                .containsExactly(new Frame.Heartbeat(beat.report().withEpoch(-1), beat.timestamps()));
-    }
+            }
 
     @Test
     void aSignalOfALaterVersionIsAccepted() throws Exception {
