@@ -56,17 +56,6 @@ final class CompositeShape<T> extends Shape {
         return ValuePosition.byPathName(positions);
     }
 
-    @Override
-    @SuppressWarnings("unchecked")
-    long subtractMaxLength(Object value, long available) throws ValueCodecException {
-        long left = available - MAX_SCALAR_LENGTH;
-        for (Object part : extractor.extract((T) value)) {
-            if (part != null && left >= 0) {
-                left = positions[0].shape(part.getClass()).subtractMaxLength(part, left);
-            }
-        }
-        return left;
-    }
 
     @Override
     @SuppressWarnings("unchecked") // The shape was selected by the class of the value.

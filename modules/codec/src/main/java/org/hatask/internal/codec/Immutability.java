@@ -7,31 +7,24 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/**
- * Determines whether the instances of a class are deeply immutable. A task that runs on the calling node can share such
- * a value with its caller, without a copy.
- */
+/** Determines whether the instances of a class are deeply immutable, so that a copy need not keep their identity. */
 final class Immutability {
 
     private Immutability() {}
 
-    /** Returns whether all instances of exactly this class are deeply immutable. */
-    static boolean isDeeplyImmutable(DeclaredType type) {
-        return isImmutable(type, new HashSet<>(), true);
-    }
 
     /**
      * Returns whether the class is deeply immutable and not recursive. Such a value is finite when it is written
      * without references.
      */
     static boolean isImmutableTree(DeclaredType type) {
-        return isImmutable(type, new HashSet<>(), false);
+        return isImmutable(type, new HashSet<>());
     }
 
-    private static boolean isImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
+    private static boolean isImmutable(DeclaredType type, Set<Class<?>> enclosing) {
         Class<?> raw = type.raw();
         if (raw == Optional.class) {
-            return isAlwaysImmutable(type.argumentOf(Optional.class, 0), enclosing, allowRecursion);
+            return isAlwaysImmutable(type.argumentOf(Optional.class, 0), enclosing);
         }
         if (raw.isPrimitive() || raw.isEnum()) {
             return true;
@@ -45,32 +38,32 @@ final class Immutability {
             return false;
         }
         if (!enclosing.add(raw)) {
-            return allowRecursion;
+            return false;
         }
         boolean isImmutable = Arrays.stream(raw.getDeclaredFields())
                 .filter(field -> !Modifier.isStatic(field.getModifiers()))
-                .allMatch(field -> isImmutable(type, field, enclosing, allowRecursion));
+                .allMatch(field -> isImmutable(type, field, enclosing));
         enclosing.remove(raw);
         return isImmutable;
     }
 
     private static boolean isImmutable(
-            DeclaredType owner, Field field, Set<Class<?>> enclosing, boolean allowRecursion) {
+            DeclaredType owner, Field field, Set<Class<?>> enclosing) {
         return Modifier.isFinal(field.getModifiers())
-                && isAlwaysImmutable(owner.resolve(field.getGenericType()), enclosing, allowRecursion);
+                && isAlwaysImmutable(owner.resolve(field.getGenericType()), enclosing);
     }
 
     /** Returns whether every value of the declared type is immutable, including the instances of subclasses. */
-    private static boolean isAlwaysImmutable(DeclaredType type, Set<Class<?>> enclosing, boolean allowRecursion) {
+    private static boolean isAlwaysImmutable(DeclaredType type, Set<Class<?>> enclosing) {
         Class<?> raw = type.raw();
         Class<?>[] permitted = raw.getPermittedSubclasses();
         boolean needsNoSubclassCheck = JdkTypes.isJdkClass(raw) || Modifier.isFinal(raw.getModifiers()) || raw.isEnum();
         if (needsNoSubclassCheck) {
-            return isImmutable(type, enclosing, allowRecursion);
+            return isImmutable(type, enclosing);
         }
         return permitted != null
-                && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, enclosing, allowRecursion))
+                && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, enclosing))
                 && Arrays.stream(permitted)
-                        .allMatch(each -> isAlwaysImmutable(DeclaredType.of(each), enclosing, allowRecursion));
+                        .allMatch(each -> isAlwaysImmutable(DeclaredType.of(each), enclosing));
     }
 }

@@ -302,7 +302,7 @@ final class JdkValues {
     }
 
     private static Locale locale(String tag) {
-        if (tag.length() > Shape.MAX_SCALAR_LENGTH) {
+        if (tag.length() > ScalarShape.MAX_LENGTH) {
             throw new IllegalArgumentException("language tag too long");
         }
         return Locale.forLanguageTag(tag);

@@ -83,10 +83,6 @@ final class ObjectShape extends Shape {
         return true;
     }
 
-    @Override
-    long subtractMaxLength(Object value, long available) throws ValueCodecException {
-        return StateField.subtractMaxLength(fields, value, available);
-    }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {

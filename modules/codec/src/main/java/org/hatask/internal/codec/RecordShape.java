@@ -59,10 +59,6 @@ final class RecordShape extends Shape {
         return hasIdentity;
     }
 
-    @Override
-    long subtractMaxLength(Object value, long available) throws ValueCodecException {
-        return StateField.subtractMaxLength(fields, value, available);
-    }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {

@@ -1,5 +1,6 @@
 package org.hatask.internal.codec;
 
+import java.util.regex.Pattern;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.exc.StreamReadException;
@@ -10,6 +11,9 @@ import java.util.Set;
 
 /** Serializes an immutable value as one JSON string, number or boolean. */
 final class ScalarShape<T> extends Shape {
+
+/** The assumed maximum length of a scalar other than a string, in bytes. */
+static final long MAX_LENGTH = 1024;
 
     /** The classes that the reader assumes for a JSON token without a type name. */
     private static final Set<Class<?>> NATIVE_JSON_TYPES =
@@ -43,17 +47,14 @@ final class ScalarShape<T> extends Shape {
         return NATIVE_JSON_TYPES.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
     }
 
-    @Override
-    long subtractMaxLength(Object value, long available) {
-        if (value instanceof BigDecimal number
-                        && (number.precision() > JdkValues.MAX_DIGITS / 2 || JdkValues.hasHugeExponent(number))
-                || value instanceof BigInteger integer && integer.bitLength() > JdkValues.MAX_DIGITS) {
-            // Writing may reject a number of this size.
-            return -1;
-        }
-        // An escaped character takes up to six bytes.
-        return available - (value instanceof String text ? MAX_SCALAR_LENGTH + 6L * text.length() : MAX_SCALAR_LENGTH);
-    }
+/** Returns whether writing the value certainly succeeds, and takes at most this many bytes. */
+static boolean fits(Object value, long length) {
+if (value instanceof String text) {
+// An escaped character takes up to six bytes.
+return MAX_LENGTH + 6L * text.length() <= length; }
+// These types have limits of their own, which only writing checks.
+return !(value instanceof BigDecimal || value instanceof BigInteger || value instanceof Pattern);
+}
 
     @Override
     void write(StateWriter out, Object value) throws IOException {

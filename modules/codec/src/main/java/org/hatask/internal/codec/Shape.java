@@ -15,8 +15,6 @@ import java.util.Map;
  */
 abstract class Shape {
 
-    /** An upper bound, in bytes, for the serialized length of a number, a time or an enum constant. */
-    static final long MAX_SCALAR_LENGTH = 1024;
 
     /** The type name that is written if the declared type does not imply this shape. */
     private final String name;
@@ -81,15 +79,6 @@ abstract class Shape {
         return Map.of();
     }
 
-    /**
-     * Subtracts an upper bound for the serialized length of an immutable value from the available bytes. Stops when no
-     * bytes are left, because shared references can make a value exponentially long.
-     *
-     * @return the remaining bytes; negative if the value may be too long, or cannot be written
-     */
-    long subtractMaxLength(Object value, long available) throws ValueCodecException {
-        return available - MAX_SCALAR_LENGTH;
-    }
 
     /** Writes one JSON value, or the members of an object if {@link #hasMembers} is true. */
     abstract void write(StateWriter out, Object value) throws IOException;

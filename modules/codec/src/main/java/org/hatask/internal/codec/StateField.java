@@ -125,17 +125,6 @@ final class StateField {
         }
     }
 
-    /** Applies {@link Shape#subtractMaxLength} to the value of each field. */
-    static long subtractMaxLength(List<StateField> fields, Object owner, long available) throws ValueCodecException {
-        long left = available - Shape.MAX_SCALAR_LENGTH;
-        for (StateField field : fields) {
-            Object value = field.get(owner);
-            if (value != null && left >= 0) {
-                left = field.position.shape(value.getClass()).subtractMaxLength(value, left);
-            }
-        }
-        return left;
-    }
 
     /** Reads the value that starts at the parser's current token. */
     @Nullable

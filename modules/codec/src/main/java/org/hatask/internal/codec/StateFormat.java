@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -48,7 +47,6 @@ public final class StateFormat {
     private static final int MAX_PARAMETERS = 255;
 
     private final Shapes shapes;
-    private final Map<Class<?>, Optional<Shape>> immutableShapes = new ConcurrentHashMap<>();
     private final JsonFactory factory;
     private final Collection<String> packages;
     private final int maxLength;
@@ -101,31 +99,13 @@ public final class StateFormat {
         return DeclaredTypeScanner.classes(shapes, List.of(type));
     }
 
-    /**
-     * Returns whether the caller and the task method can share the value without a copy. The value must be deeply
-     * immutable and certain to be serializable.
-     */
-    public boolean isImmutable(@Nullable Object value) {
-        if (value == null) {
-            return true;
-        }
-        Optional<Shape> shape = immutableShapes.computeIfAbsent(value.getClass(), this::immutableShape);
-        try {
-            return shape.isPresent() && shape.get().subtractMaxLength(value, maxLength) >= 0;
-        } catch (ValueCodecException | StackOverflowError e) {
-            return false;
-        }
-    }
+/** Returns whether the value is a constant or a scalar that is certainly serializable, and so needs no copy. */
+public boolean isImmutable(@Nullable Object value) {
+if (value == null || value instanceof Enum) { return true; }
+JdkType type = JdkTypes.of(value.getClass());
+return type != null && type.isImmutable() && ScalarShape.fits(value, maxLength);
+}
 
-    private Optional<Shape> immutableShape(Class<?> type) {
-        try {
-            return Immutability.isDeeplyImmutable(new DeclaredType(type, List.of()))
-                    ? Optional.of(shapes.position(type).shape(type))
-                    : Optional.empty();
-        } catch (ValueCodecException e) {
-            return Optional.empty();
-        }
-    }
 
     /**
      * Returns a serializer for a list of values that are written together.

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies the arguments and results of local calls (those that the calling node executes itself) by serializing them, so
  * that a local call behaves like a remote call: the caller and the method never see each other's changes to an object.
- * Immutable values are not copied. Thread-safe.
+ * Immutable scalars are not copied. Thread-safe.
  */
 public final class ValueCopier {
 

@@ -145,7 +145,7 @@ final class FrameCodec {
                 .flip();
     }
 
-    /** Inserts one link's timestamps into the shared heartbeat, before the epoch, which is the last field. */
+    /** Appends one link's timestamps to the shared heartbeat. */
     static byte[] withTimestamps(byte[] heartbeat, Frame.RoundTripTimestamps timestamps) {
         int size = heartbeat.length + TIMESTAMPS_LENGTH;
         return ByteBuffer.allocate(size)
