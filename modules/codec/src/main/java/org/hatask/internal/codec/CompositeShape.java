@@ -56,7 +56,6 @@ final class CompositeShape<T> extends Shape {
         return ValuePosition.byPathName(positions);
     }
 
-
     @Override
     @SuppressWarnings("unchecked") // The shape was selected by the class of the value.
     void write(StateWriter out, Object value) throws IOException {

@@ -12,7 +12,6 @@ final class Immutability {
 
     private Immutability() {}
 
-
     /**
      * Returns whether the class is deeply immutable and not recursive. Such a value is finite when it is written
      * without references.
@@ -47,8 +46,7 @@ final class Immutability {
         return isImmutable;
     }
 
-    private static boolean isImmutable(
-            DeclaredType owner, Field field, Set<Class<?>> enclosing) {
+    private static boolean isImmutable(DeclaredType owner, Field field, Set<Class<?>> enclosing) {
         return Modifier.isFinal(field.getModifiers())
                 && isAlwaysImmutable(owner.resolve(field.getGenericType()), enclosing);
     }
@@ -63,7 +61,6 @@ final class Immutability {
         }
         return permitted != null
                 && (Modifier.isAbstract(raw.getModifiers()) || isImmutable(type, enclosing))
-                && Arrays.stream(permitted)
-                        .allMatch(each -> isAlwaysImmutable(DeclaredType.of(each), enclosing));
+                && Arrays.stream(permitted).allMatch(each -> isAlwaysImmutable(DeclaredType.of(each), enclosing));
     }
 }

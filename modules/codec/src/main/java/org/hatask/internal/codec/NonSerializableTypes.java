@@ -114,9 +114,9 @@ final class NonSerializableTypes {
         if (ByteArrayResource.class.isAssignableFrom(type)) {
             return false;
         }
-        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type)) || Supertypes.include(type, PROCESS_BOUND_NAMES);
+        return PROCESS_BOUND_TYPES.stream().anyMatch(part -> part.isAssignableFrom(type))
+                || Supertypes.include(type, PROCESS_BOUND_NAMES);
     }
-
 
     /** Checks a declared type like {@link #findProblem}, but considers that the values may be instances of subtypes. */
     static @Nullable String findProblemOfDeclaredType(Class<?> type) {

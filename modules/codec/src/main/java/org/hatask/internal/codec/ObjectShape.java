@@ -83,7 +83,6 @@ final class ObjectShape extends Shape {
         return true;
     }
 
-
     @Override
     void write(StateWriter out, Object value) throws IOException {
         if (value.getClass() != type() && MyBatisProxies.isProxy(value.getClass())) {

@@ -59,7 +59,6 @@ final class RecordShape extends Shape {
         return hasIdentity;
     }
 
-
     @Override
     void write(StateWriter out, Object value) throws IOException {
         StateField.writeAll(out, fields, value);

@@ -1,6 +1,5 @@
 package org.hatask.internal.codec;
 
-import java.util.regex.Pattern;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.exc.StreamReadException;
@@ -8,12 +7,13 @@ import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Serializes an immutable value as one JSON string, number or boolean. */
 final class ScalarShape<T> extends Shape {
 
-/** The assumed maximum length of a scalar other than a string, in bytes. */
-static final long MAX_LENGTH = 1024;
+    /** The assumed maximum length of a scalar other than a string, in bytes. */
+    static final long MAX_LENGTH = 1024;
 
     /** The classes that the reader assumes for a JSON token without a type name. */
     private static final Set<Class<?>> NATIVE_JSON_TYPES =
@@ -47,14 +47,15 @@ static final long MAX_LENGTH = 1024;
         return NATIVE_JSON_TYPES.contains(type()) && !(value instanceof Double number && !Double.isFinite(number));
     }
 
-/** Returns whether writing the value certainly succeeds, and takes at most this many bytes. */
-static boolean fits(Object value, long length) {
-if (value instanceof String text) {
-// An escaped character takes up to six bytes.
-return MAX_LENGTH + 6L * text.length() <= length; }
-// These types have limits of their own, which only writing checks.
-return !(value instanceof BigDecimal || value instanceof BigInteger || value instanceof Pattern);
-}
+    /** Returns whether writing the value certainly succeeds, and takes at most this many bytes. */
+    static boolean fits(Object value, long length) {
+        if (value instanceof String text) {
+            // An escaped character takes up to six bytes.
+            return MAX_LENGTH + 6L * text.length() <= length;
+        }
+        // These types have limits of their own, which only writing checks.
+        return !(value instanceof BigDecimal || value instanceof BigInteger || value instanceof Pattern);
+    }
 
     @Override
     void write(StateWriter out, Object value) throws IOException {

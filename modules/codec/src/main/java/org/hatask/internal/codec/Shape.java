@@ -15,7 +15,6 @@ import java.util.Map;
  */
 abstract class Shape {
 
-
     /** The type name that is written if the declared type does not imply this shape. */
     private final String name;
 
@@ -78,7 +77,6 @@ abstract class Shape {
     Map<String, ValuePosition> childPositions() {
         return Map.of();
     }
-
 
     /** Writes one JSON value, or the members of an object if {@link #hasMembers} is true. */
     abstract void write(StateWriter out, Object value) throws IOException;

@@ -1,9 +1,9 @@
 package org.hatask.internal.codec;
 
-import java.util.stream.Stream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,9 +82,11 @@ final class StackTraceCodec {
         if (KotlinObjectShape.of(error.getClass()) != null) {
             return; // The trace of this shared instance would grow with every call.
         }
-        Stream<StackTraceElement> callerFrames = Arrays.stream(new Throwable().getStackTrace()).dropWhile(frame -> isEngine(frame.getClassName()));
-Stream<StackTraceElement> joinedFrames = Stream.concat(Arrays.stream(ThrowableAccess.trace(error)), callerFrames);
-ThrowableAccess.setTrace(error, joinedFrames.toArray(StackTraceElement[]::new));
+        Stream<StackTraceElement> callerFrames =
+                Arrays.stream(new Throwable().getStackTrace()).dropWhile(frame -> isEngine(frame.getClassName()));
+        Stream<StackTraceElement> joinedFrames =
+                Stream.concat(Arrays.stream(ThrowableAccess.trace(error)), callerFrames);
+        ThrowableAccess.setTrace(error, joinedFrames.toArray(StackTraceElement[]::new));
     }
 
     private static boolean isEngine(String className) {

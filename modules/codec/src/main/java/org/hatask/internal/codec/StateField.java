@@ -125,7 +125,6 @@ final class StateField {
         }
     }
 
-
     /** Reads the value that starts at the parser's current token. */
     @Nullable
     Object read(StateReader in) throws IOException {

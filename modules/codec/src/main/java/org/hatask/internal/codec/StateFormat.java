@@ -99,13 +99,14 @@ public final class StateFormat {
         return DeclaredTypeScanner.classes(shapes, List.of(type));
     }
 
-/** Returns whether the value is a constant or a scalar that is certainly serializable, and so needs no copy. */
-public boolean isImmutable(@Nullable Object value) {
-if (value == null || value instanceof Enum) { return true; }
-JdkType type = JdkTypes.of(value.getClass());
-return type != null && type.isImmutable() && ScalarShape.fits(value, maxLength);
-}
-
+    /** Returns whether the value is a constant or a scalar that is certainly serializable, and so needs no copy. */
+    public boolean isImmutable(@Nullable Object value) {
+        if (value == null || value instanceof Enum) {
+            return true;
+        }
+        JdkType type = JdkTypes.of(value.getClass());
+        return type != null && type.isImmutable() && ScalarShape.fits(value, maxLength);
+    }
 
     /**
      * Returns a serializer for a list of values that are written together.

@@ -21,7 +21,6 @@ record BalancedCall(
         String taskName, Balance balance, @Nullable String key, List<Node> nodes, Strategies builtIn)
         implements CandidateRequest {
 
-
     /** Asks a strategy for a node. Returns empty if the strategy chooses none. */
     Optional<Node> chooseWith(ReactiveLoadBalancer<ServiceInstance> strategy) {
         Response<ServiceInstance> response = Mono.from(strategy.choose(new DefaultRequest<>(this)))

@@ -12,7 +12,6 @@ import org.springframework.cloud.client.ServiceInstance;
  */
 public record CandidateInstance(Node node) implements ServiceInstance {
 
-
     @Override
     public String getInstanceId() {
         return node.id();

@@ -1,7 +1,7 @@
 package org.hatask.internal.dispatch;
 
-import java.util.Comparator;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import org.hatask.internal.cluster.Node;
 
@@ -12,15 +12,15 @@ import org.hatask.internal.cluster.Node;
  *
  * <p>All nodes must compute the same scores on any JVM, so this class uses {@link StrictMath}.
  */
-final class ConsistentHashStrategy   {
+final class ConsistentHashStrategy {
 
-private ConsistentHashStrategy() {}
+    private ConsistentHashStrategy() {}
 
-/** Chooses the highest score. Candidates are ordered by id, so all nodes break a tie in the same way. */
-static Node choose(String key, List<Node> candidates) {
-long hash = Rendezvous.hash(key);
-return Collections.max(candidates, Comparator.comparingDouble(node -> score(hash, node)));
-}
+    /** Chooses the highest score. Candidates are ordered by id, so all nodes break a tie in the same way. */
+    static Node choose(String key, List<Node> candidates) {
+        long hash = Rendezvous.hash(key);
+        return Collections.max(candidates, Comparator.comparingDouble(node -> score(hash, node)));
+    }
 
     static double score(long keyHash, Node node) {
         long mixed = Rendezvous.score(keyHash, node.id());

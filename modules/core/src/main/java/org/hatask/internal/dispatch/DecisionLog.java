@@ -68,6 +68,16 @@ final class DecisionLog {
         return decisions;
     }
 
-private static String describe(Outcome outcome) {
-if (outcome instanceof Outcome.Failed failed) { return "FAILED: " + failed.typeNames().get(0); } else if (outcome instanceof Outcome.NotSent notSent) { return "NOT_SENT: " + notSent.reason(); } else if (outcome instanceof Outcome.Refused refused) { return "REFUSED: " + refused.refusal() + ", " + refused.message(); } else if (outcome instanceof Outcome.Unknown unknown) { return "UNKNOWN: " + unknown.reason(); } return outcome.kind().name(); }
+    private static String describe(Outcome outcome) {
+        if (outcome instanceof Outcome.Failed failed) {
+            return "FAILED: " + failed.typeNames().get(0);
+        } else if (outcome instanceof Outcome.NotSent notSent) {
+            return "NOT_SENT: " + notSent.reason();
+        } else if (outcome instanceof Outcome.Refused refused) {
+            return "REFUSED: " + refused.refusal() + ", " + refused.message();
+        } else if (outcome instanceof Outcome.Unknown unknown) {
+            return "UNKNOWN: " + unknown.reason();
+        }
+        return outcome.kind().name();
+    }
 }

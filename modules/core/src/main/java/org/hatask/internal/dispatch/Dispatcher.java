@@ -1,6 +1,5 @@
 package org.hatask.internal.dispatch;
 
-import java.util.concurrent.atomic.AtomicLong;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
@@ -14,6 +13,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -41,7 +41,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallObserver;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.failure.NodeHealthGate;
-import org.hatask.internal.link.TaskTransport;
+import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,7 +59,7 @@ public final class Dispatcher implements AutoCloseable {
 
     private final ClusterState cluster;
     private final TaskExecutor executor;
-    private final TaskTransport transport;
+    private final LinkTransport transport;
     private final NodeLoads loads;
     private final RetryBudget budget;
     private final Executor callbacks;
@@ -68,10 +68,10 @@ public final class Dispatcher implements AutoCloseable {
     private final Execution.Environment environment;
     private final Map<String, TaskCallState> statesByTask = new ConcurrentHashMap<>();
 
-/** The incarnation of this node starts the id of each call, so ids never repeat in a cluster. */
-private final String idPrefix;
+    /** The incarnation of this node starts the id of each call, so ids never repeat in a cluster. */
+    private final String idPrefix;
 
-private final AtomicLong lastId = new AtomicLong();
+    private final AtomicLong lastId = new AtomicLong();
     private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     /**
@@ -105,7 +105,7 @@ private final AtomicLong lastId = new AtomicLong();
     public Dispatcher(
             ClusterState cluster,
             TaskExecutor executor,
-            TaskTransport transport,
+            LinkTransport transport,
             NodeChooser chooser,
             NodeHealthGate healthGate,
             boolean manualPromotion,

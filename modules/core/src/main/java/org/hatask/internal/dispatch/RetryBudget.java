@@ -55,7 +55,6 @@ public final class RetryBudget {
         return !reserve(Duration.ZERO).isNegative();
     }
 
-
     /**
      * Takes the credit for one retry, borrowing from future per-second credit if necessary.
      *
@@ -71,14 +70,16 @@ public final class RetryBudget {
 
     private synchronized Duration reserveNow(Duration atMost) {
         refill();
-double fromCalls = Math.min(1, earnedByCalls);
-double missingCredit = fromCalls == 1 ? 0 : 1 - fromCalls - earnedByTime;
-double waitSeconds = missingCredit > 0 ? missingCredit / perSecond : 0;
-if (waitSeconds > atMost.toNanos() / 1e9) { return Duration.ofNanos(-1); }
-// Missing credit is borrowed: it becomes negative, and returns to zero during the returned delay.
-earnedByTime -= 1 - fromCalls;
-earnedByCalls -= fromCalls;
-return Duration.ofNanos((long) Math.ceil(waitSeconds * 1e9));
+        double fromCalls = Math.min(1, earnedByCalls);
+        double missingCredit = fromCalls == 1 ? 0 : 1 - fromCalls - earnedByTime;
+        double waitSeconds = missingCredit > 0 ? missingCredit / perSecond : 0;
+        if (waitSeconds > atMost.toNanos() / 1e9) {
+            return Duration.ofNanos(-1);
+        }
+        // Missing credit is borrowed: it becomes negative, and returns to zero during the returned delay.
+        earnedByTime -= 1 - fromCalls;
+        earnedByCalls -= fromCalls;
+        return Duration.ofNanos((long) Math.ceil(waitSeconds * 1e9));
     }
 
     private void deny() {

@@ -129,13 +129,16 @@ public final class RoleRouter {
             return "the node lacks " + Labels.describe(missingLabels);
         }
         if (!hasRole(view, node, task.role(), partition)) {
-return task.role() == Role.MASTER ? "the task requires the master of " + partition + ", and the node is not that master" : "the task requires a worker, and the node is the master"; }
-if ( !view.self().canCall(node)) {
+            return task.role() == Role.MASTER
+                    ? "the task requires the master of " + partition + ", and the node is not that master"
+                    : "the task requires a worker, and the node is the master";
+        }
+        if (!view.self().canCall(node)) {
             return MissingLinks.describe(view.self(), List.of(node));
         }
-        return   node.findIncompatibility(task.nameOn(node), task.signature())
-                        .map(incompatibility -> "the node " + incompatibility)
-                        .orElse(null);
+        return node.findIncompatibility(task.nameOn(node), task.signature())
+                .map(incompatibility -> "the node " + incompatibility)
+                .orElse(null);
     }
 
     /** Returns the candidates that declare the task with a matching signature. */

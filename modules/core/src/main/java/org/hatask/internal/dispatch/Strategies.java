@@ -1,11 +1,11 @@
 package org.hatask.internal.dispatch;
 
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -24,9 +24,9 @@ public final class Strategies {
     private final NodeLoads loads;
     private final int localThreads;
     private final boolean preferZone;
-private final IntUnaryOperator random;
-private final WeightedStrategy weighted = new WeightedStrategy();
-private final Map<String, AtomicInteger> turnsByTask = new ConcurrentHashMap<>();
+    private final IntUnaryOperator random;
+    private final WeightedStrategy weighted = new WeightedStrategy();
+    private final Map<String, AtomicInteger> turnsByTask = new ConcurrentHashMap<>();
 
     /**
      * @param self supplies this node
@@ -45,42 +45,47 @@ private final Map<String, AtomicInteger> turnsByTask = new ConcurrentHashMap<>()
     }
 
     /** Chooses one of the candidates. The list must not be empty. */
-Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
-List<Node> nodes = inZone(balance, candidates);
-if (nodes.size() == 1) { return nodes.get(0); }
-return switch (balance) {
-case DEFAULT, ROUND_ROBIN -> nextInTurn(task, nodes);
-case RANDOM -> nodes.get(random.applyAsInt(nodes.size()));
-case WEIGHTED -> weighted.choose(task, nodes);
-case LEAST_ACTIVE -> lessActiveOfTwo(nodes);
-case CONSISTENT_HASH -> ConsistentHashStrategy.choose(key == null ? "" : key, nodes);
-case LOCAL_FIRST -> selfUnlessBusy(nodes);
-};
-}
+    Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
+        List<Node> nodes = inZone(balance, candidates);
+        if (nodes.size() == 1) {
+            return nodes.get(0);
+        }
+        return switch (balance) {
+            case DEFAULT, ROUND_ROBIN -> nextInTurn(task, nodes);
+            case RANDOM -> nodes.get(random.applyAsInt(nodes.size()));
+            case WEIGHTED -> weighted.choose(task, nodes);
+            case LEAST_ACTIVE -> lessActiveOfTwo(nodes);
+            case CONSISTENT_HASH -> ConsistentHashStrategy.choose(key == null ? "" : key, nodes);
+            case LOCAL_FIRST -> selfUnlessBusy(nodes);
+        };
+    }
 
     /**
      * Chooses each node in turn. With one counter for all tasks, two alternating tasks would each use only half of the
      * nodes. A counter starts at a random value, so that not all callers start with the same node.
      */
-private Node nextInTurn(String task, List<Node> nodes) {
-AtomicInteger turn = turnsByTask.computeIfAbsent(task, name -> new AtomicInteger(random.applyAsInt(1024)));
-return nodes.get(Math.floorMod(turn.getAndIncrement(), nodes.size()));
-}
+    private Node nextInTurn(String task, List<Node> nodes) {
+        AtomicInteger turn = turnsByTask.computeIfAbsent(task, name -> new AtomicInteger(random.applyAsInt(1024)));
+        return nodes.get(Math.floorMod(turn.getAndIncrement(), nodes.size()));
+    }
 
     /**
      * Compares two random nodes. The load of other nodes is slightly out of date. So if all nodes were compared, every
      * caller would choose the same node and overload it.
      */
-private Node lessActiveOfTwo(List<Node> nodes) {
-int first = random.applyAsInt(nodes.size());
-Node one = nodes.get(first);
-Node other = nodes.get((first + 1 + random.applyAsInt(nodes.size() - 1)) % nodes.size());
-return loads.load(other) < loads.load(one) ? other : one;
-}
+    private Node lessActiveOfTwo(List<Node> nodes) {
+        int first = random.applyAsInt(nodes.size());
+        Node one = nodes.get(first);
+        Node other = nodes.get((first + 1 + random.applyAsInt(nodes.size() - 1)) % nodes.size());
+        return loads.load(other) < loads.load(one) ? other : one;
+    }
 
-private Node selfUnlessBusy(List<Node> nodes) {
-return nodes.stream().filter(node -> node.isSameProcessAs(self.get()) && loads.load(node) < localThreads).findFirst().orElseGet(() -> lessActiveOfTwo(nodes));
-}
+    private Node selfUnlessBusy(List<Node> nodes) {
+        return nodes.stream()
+                .filter(node -> node.isSameProcessAs(self.get()) && loads.load(node) < localThreads)
+                .findFirst()
+                .orElseGet(() -> lessActiveOfTwo(nodes));
+    }
 
     /** Returns the candidates in the preferred zone, or all candidates if that zone has none. */
     private List<Node> inZone(Balance balance, List<Node> candidates) {
@@ -137,5 +142,4 @@ return nodes.stream().filter(node -> node.isSameProcessAs(self.get()) && loads.l
                                 node -> ConsistentHashStrategy.score(Rendezvous.hash(key), node));
         };
     }
-
 }

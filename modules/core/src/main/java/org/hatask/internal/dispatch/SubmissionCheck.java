@@ -1,14 +1,14 @@
 package org.hatask.internal.dispatch;
 
-import java.util.Set;
-import org.hatask.internal.codec.Supertypes;
 import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.TaskRejectedException;
+import org.hatask.internal.codec.Supertypes;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -155,6 +155,6 @@ public final class SubmissionCheck {
     /** Compares names, because {@code MethodValidationInterceptor} cannot be used without Bean Validation. */
     private static boolean isValidation(Advisor advisor) {
         String validation = "org.springframework.validation.beanvalidation.MethodValidationInterceptor";
-return Supertypes.include(advisor.getAdvice().getClass(), Set.of(validation));
+        return Supertypes.include(advisor.getAdvice().getClass(), Set.of(validation));
     }
 }

@@ -72,7 +72,7 @@ public final class TaskStatistics {
     }
 
     Snapshot snapshot(long now) {
-                BlockedCalls blocked = obstaclesByWait.values().stream()
+        BlockedCalls blocked = obstaclesByWait.values().stream()
                 .max(Comparator.comparingLong(obstacle -> now - obstacle.sinceNanos()))
                 .map(oldest -> new BlockedCalls(
                         // The oldest call may have stopped waiting since it was found.

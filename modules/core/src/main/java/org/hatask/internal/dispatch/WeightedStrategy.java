@@ -11,13 +11,16 @@ import org.hatask.internal.cluster.Node;
  * The candidate with the most credit is chosen, and loses the sum of all weights. The credits of a task are guarded by
  * the monitor of their map.
  */
-final class WeightedStrategy   {
+final class WeightedStrategy {
 
     private final Map<String, Map<String, Long>> creditsByTask = new ConcurrentHashMap<>();
 
-Node choose(String task, List<Node> candidates) {
-Map<String, Long> credits = creditsByTask.computeIfAbsent(task, name -> new HashMap<>());
-synchronized (credits) { return choose(credits, candidates); } }
+    Node choose(String task, List<Node> candidates) {
+        Map<String, Long> credits = creditsByTask.computeIfAbsent(task, name -> new HashMap<>());
+        synchronized (credits) {
+            return choose(credits, candidates);
+        }
+    }
 
     private static Node choose(Map<String, Long> credits, List<Node> candidates) {
         Node chosen = candidates.get(0);
@@ -34,7 +37,8 @@ synchronized (credits) { return choose(credits, candidates); } }
         credits.merge(chosen.incarnation(), -totalWeight, Long::sum);
         if (credits.size() > 2 * candidates.size() + 16) {
             // Most entries belong to incarnations that have left the cluster.
-            credits.keySet().retainAll(candidates.stream().map(Node::incarnation).toList());
+            credits.keySet()
+                    .retainAll(candidates.stream().map(Node::incarnation).toList());
         }
         return chosen;
     }

@@ -1,12 +1,160 @@
 package org.hatask.internal.execute;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import java.io.IOException;
+import java.lang.reflect.Parameter;
+import java.lang.reflect.Type;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
+import org.hatask.RemoteTaskException;
+import org.hatask.TaskArgumentException;
+import org.hatask.TaskResultException;
+import org.hatask.internal.codec.ApplicationBeans;
+import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.codec.StateFormat.Layout;
+import org.hatask.internal.codec.ValueCodecException;
+import org.hatask.spi.TaskMigration;
+import org.hatask.spi.TaskMigration.Kind;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Serializes arguments, results and exceptions to JSON and back, for other nodes and for the task store. All nodes must
- * use the same format. Thread-safe.
+ * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
+ * {@link StateFormat} writes the <em>state</em> of an object, which is the values of its fields, as JSON. Thread-safe.
  */
-public interface ArgumentCodec {
+public class ArgumentCodec {
+
+    private static final Logger log = LoggerFactory.getLogger(ArgumentCodec.class);
+
+    /** The bytes of a message that are reserved for names, the task's method signature and authentication. */
+    private static final int ENVELOPE_BYTES = 16 * 1024;
+
+    /** The maximum length of the exception message that is sent in addition to the serialized exception. */
+    private static final int MAX_MESSAGE_LENGTH = 8192;
+
+    /** Matches a class name of any JVM language. */
+    private static final Pattern TYPE_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-/]{1,1024}");
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    private final StateFormat format;
+    private final Iterable<TaskMigration> migrations;
+    private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
+    private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
+
+    /** The formats for the values of one task, which are created once. */
+    private record TaskFormats(
+            StateFormat.Values arguments,
+            StateFormat.Values result,
+            StateFormat.Values checkpoint,
+            StateFormat.Values errors) {}
+
+    /**
+     * @param maxMessageSize the maximum size of a message between nodes in bytes, which limits the size of values
+     * @param packages the application's packages; classes in these packages and their subpackages are allowed even if
+     *     the task's method does not declare them
+     * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
+     * @param migrations iterated only when a value cannot be read
+     */
+    public ArgumentCodec(
+            int maxMessageSize,
+            Collection<String> packages,
+            ApplicationBeans beans,
+            Iterable<TaskMigration> migrations) {
+        this.format = new StateFormat(maxMessageSize - ENVELOPE_BYTES, packages, beans);
+        this.migrations = migrations;
+    }
+
+    private TaskFormats formats(TaskDefinition task) {
+        return formats.computeIfAbsent(task.name(), name -> createFormats(task));
+    }
+
+    private TaskFormats createFormats(TaskDefinition task) {
+        Class<?> declaringClass = task.method().getDeclaringClass();
+        Map<String, Type> arguments = new LinkedHashMap<>();
+        Parameter[] parameters = task.method().getParameters();
+        for (int i = 0; i < task.parameterTypes().size(); i++) {
+            arguments.put(parameters[i].getName(), task.parameterTypes().get(i));
+        }
+        Map<String, Type> error = new LinkedHashMap<>();
+        error.put("types", String[].class);
+        error.put("text", String.class);
+        error.put("exception", Throwable.class);
+        List<Type> signature = signature(task);
+        StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature)
+                .with(new Layout.Parameters(
+                        !arguments.isEmpty() && parameters[0].isNamePresent(),
+                        index -> KotlinFunctions.acceptsNull(task.method(), index)));
+        StateFormat.Values resultFormat =
+                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature);
+        return new TaskFormats(
+                task.isDurable() ? argumentFormat.forStore() : argumentFormat,
+                task.isDurable() ? resultFormat.forStore() : resultFormat,
+                format.values(Map.of("checkpoint", Object.class), declaringClass, signature)
+                        .forStore(),
+                format.values(error, declaringClass, signature));
+    }
+
+    private static List<Type> signature(TaskDefinition task) {
+        List<Type> types = new ArrayList<>(task.parameterTypes());
+        if (!isVoid(task)) {
+            types.add(task.resultType());
+        }
+        return types;
+    }
+
+    private static boolean isVoid(TaskDefinition task) {
+        return task.resultType() == void.class || task.resultType() == Void.class;
+    }
+
+    /** Reads the values as they are, or else as the migrations rewrite them. */
+    private @Nullable Object[] read(String task, Kind kind, StateFormat.Values values, byte[] json) {
+        try {
+            return values.read(json, null);
+        } catch (ValueCodecException e) {
+            if (!migrations.iterator().hasNext()) {
+                throw unreadable(task, kind, e.getMessage(), e);
+            }
+            try {
+                return values.readMigrated(json, tree -> migrate(task, kind, tree));
+            } catch (ValueCodecException remaining) {
+                throw unreadable(task, kind, remaining.getMessage(), remaining);
+            } catch (RuntimeException failure) {
+                // The message of the failure may contain data.
+                String type = failure.getClass().getName();
+                throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type, failure);
+            }
+        }
+    }
+
+    private static CodecException unreadable(String task, Kind kind, String reason, Exception cause) {
+        return new CodecException(
+                "The " + kind.name().toLowerCase(Locale.ROOT) + " of task " + task + " cannot be deserialized: "
+                        + reason + ". Run a version that can read the value, or convert it in a TaskMigration bean",
+                cause);
+    }
+
+    private Map<String, @Nullable Object> migrate(String task, Kind kind, Map<String, @Nullable Object> stored) {
+        Map<String, @Nullable Object> tree = stored;
+        for (TaskMigration migration : migrations) {
+            tree = new LinkedHashMap<>(migration.migrate(task, kind, tree));
+        }
+        return tree;
+    }
+
+    // Arguments
 
     /**
      * Serializes the arguments of a call.
@@ -14,36 +162,80 @@ public interface ArgumentCodec {
      * @param arguments one value for each parameter of the task
      * @throws org.hatask.TaskArgumentException if an argument is not serializable
      */
-    byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments);
+    public byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments) {
+        try {
+            return formats(task).arguments().write(arguments);
+        } catch (ValueCodecException e) {
+            throw new TaskArgumentException(
+                    "Task " + task + " was not started, because an argument cannot be serialized: " + e.getMessage()
+                            + ".",
+                    task.name(),
+                    e);
+        }
+    }
 
     /**
      * Deserializes the arguments of a call.
      *
      * @throws CodecException if the arguments do not match the declared types
      */
-    @Nullable
-    Object[] readArguments(TaskDefinition task, byte[] json);
+    public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
+        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments(), json);
+    }
+
+    /**
+     * Returns whether the value is immutable and certainly serializable, so that the caller and the method may share
+     * the object. All other values are copied, even in a local call.
+     */
+    public boolean isImmutable(@Nullable Object value) {
+        return format.isImmutable(value);
+    }
+
+    // Results
 
     /**
      * Serializes a result, and never throws. A result that is not serializable is replaced as by
      * {@link #writeLostResult}.
      */
-    byte[] writeResult(TaskDefinition task, @Nullable Object result);
+    public byte[] writeResult(TaskDefinition task, @Nullable Object result) {
+        if (isVoid(task)) {
+            return new byte[0];
+        }
+        try {
+            return formats(task).result().write(result);
+        } catch (ValueCodecException e) {
+            log.debug("The result of task {} cannot be serialized; the caller receives a TaskResultException", task, e);
+            return writeLostResult("Task " + task
+                    + " was executed and is not retried, but its result cannot be serialized: " + e.getMessage() + ".");
+        }
+    }
 
     /**
      * Writes a marker for a method that has returned, but whose result cannot be delivered.
      *
      * @param why the message of the exception that {@link #readResult} throws for this marker
      */
-    byte[] writeLostResult(String why);
+    public byte[] writeLostResult(String why) {
+        String escaped = new String(JsonStringEncoder.getInstance().quoteAsString(why));
+        return ('"' + escaped + '"').getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static String readLostMessage(byte[] json) {
+        try (JsonParser parser = JSON.createParser(json)) {
+            return String.valueOf(parser.nextTextValue());
+        } catch (IOException e) {
+            return "The result of the task is lost";
+        }
+    }
 
     /**
      * Deserializes a result.
      *
      * @throws org.hatask.TaskResultException if the result was lost or does not match the declared type
      */
-    @Nullable
-    Object readResult(TaskDefinition task, byte[] json);
+    public @Nullable Object readResult(TaskDefinition task, byte[] json) {
+        return readResult(task.name(), json, isVoid(task) ? null : formats(task).result());
+    }
 
     /**
      * Deserializes a result of a task that this node lacks, or declares with another result type.
@@ -52,29 +244,98 @@ public interface ArgumentCodec {
      * @param task the name of the task that has returned the result
      * @throws org.hatask.TaskResultException if the result was lost or does not match the type
      */
-    default @Nullable Object readResultAs(TaskDefinition reader, String task, byte[] json, Class<?> type) {
-        return readResult(reader, json);
+    public @Nullable Object readResultAs(TaskDefinition reader, String task, byte[] json, Class<?> type) {
+        return readResult(
+                task,
+                json,
+                format.values(Map.of("result", type), reader.method().getDeclaringClass(), signature(reader)));
     }
+
+    private @Nullable Object readResult(String task, byte[] json, StateFormat.@Nullable Values result) {
+        if (json.length == 0) {
+            return null;
+        }
+        if (json[0] == '"') {
+            throw new TaskResultException(readLostMessage(json), task, null, null, null);
+        }
+        try {
+            return result == null ? null : read(task, Kind.RESULT, result, json)[0];
+        } catch (CodecException e) {
+            throw new TaskResultException(
+                    "Task " + task + " was executed and is not retried. " + e.getMessage() + ".", task, null, null, e);
+        }
+    }
+
+    // Checkpoints
 
     /**
      * Serializes a checkpoint, which is the value that a durable task saves so that its next attempt can resume.
      *
      * @throws CodecException if the value is not serializable
      */
-    byte[] writeCheckpoint(TaskDefinition task, Object value);
+    public byte[] writeCheckpoint(TaskDefinition task, Object value) {
+        try {
+            return formats(task).checkpoint().write(value);
+        } catch (ValueCodecException e) {
+            throw new CodecException("The checkpoint of task " + task + " cannot be serialized: " + e.getMessage(), e);
+        }
+    }
 
     /**
      * Deserializes a checkpoint.
      *
      * @throws CodecException if the checkpoint does not match the type
      */
-    <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type);
+    public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
+        StateFormat.Values values = format.values(
+                        Map.of("checkpoint", type), task.method().getDeclaringClass(), signature(task))
+                .with(new Layout.Undeclared());
+        Object checkpoint = read(task.name(), Kind.CHECKPOINT, values, json)[0];
+        if (!type.isInstance(checkpoint)) {
+            throw new CodecException(
+                    "The checkpoint of task " + task + " cannot be deserialized as " + type.getName(), null);
+        }
+        return type.cast(checkpoint);
+    }
+
+    // Errors
 
     /** Serializes an exception with those of its fields and causes that are serializable. Never throws. */
-    byte[] writeError(TaskDefinition task, Outcome.Failed failure);
+    public byte[] writeError(TaskDefinition task, Outcome.Failed failure) {
+        return writeError(formats(task).errors(), failure);
+    }
 
     /** Works like {@link #writeError}, but omits the fields that the exception classes of libraries declare. */
-    byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure);
+    public byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure) {
+        return writeError(formats(task).errors().forStore(), failure);
+    }
+
+    private static byte[] writeError(StateFormat.Values errors, Outcome.Failed failure) {
+        Throwable error = failure.error();
+        String[] types = failure.typeNames().toArray(String[]::new);
+        try {
+            return errors.write(types, safeMessage(error), error);
+        } catch (ValueCodecException e) {
+            log.debug("An exception cannot be serialized; only its type and message are sent", e);
+        }
+        try {
+            return errors.write(types, safeMessage(error), null);
+        } catch (ValueCodecException e) {
+            throw new IllegalStateException("Failed to serialize the type and message of an exception", e);
+        }
+    }
+
+    /** Returns the truncated message, or null if there is none or {@code getMessage} throws. */
+    private static @Nullable String safeMessage(Throwable error) {
+        try {
+            String text = error.getMessage();
+            return text == null || text.length() <= MAX_MESSAGE_LENGTH
+                    ? text
+                    : text.substring(0, MAX_MESSAGE_LENGTH) + "…";
+        } catch (RuntimeException e) {
+            return null;
+        }
+    }
 
     /**
      * Recreates an exception, or creates a {@link org.hatask.RemoteTaskException} if this node lacks the exception's
@@ -83,11 +344,49 @@ public interface ArgumentCodec {
      * @param nodeId the node that executed the task, which is named in the stack trace
      * @throws CodecException if the bytes are not a serialized exception
      */
-    Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId);
+    public Outcome.Failed readError(TaskDefinition task, byte[] json, String nodeId) {
+        @Nullable Object[] parts;
+        try {
+            parts = formats(task).errors().readErrors(json, nodeId);
+        } catch (ValueCodecException e) {
+            throw new CodecException(
+                    "The exception of task " + task + " from node " + nodeId + " cannot be deserialized", e);
+        }
+        // The parts are those of writeError: the type names, the message and the exception.
+        List<String> types = typeNames((String[]) parts[0]);
+        if (types.isEmpty()) {
+            throw new CodecException("The exception of task " + task + " from node " + nodeId + " has no type", null);
+        }
+        if (parts[2] instanceof Throwable error && error.getClass().getName().equals(types.get(0))) {
+            return new Outcome.Failed(error, types);
+        }
+        if (tasksWithLostExceptions.add(task.name())) {
+            log.warn(
+                    "Task {} threw {}, which cannot be restored on this node. The caller gets a RemoteTaskException, so"
+                            + " catch blocks and exception handlers for the original class do not apply. Catch the exception"
+                            + " in the task, and throw an exception of the application",
+                    task,
+                    types.get(0));
+        }
+        RemoteTaskException remote = new RemoteTaskException(
+                "Task " + task + " failed on node " + nodeId + " with " + types.get(0)
+                        + (parts[1] == null ? "" : ": " + parts[1]),
+                task.name(),
+                nodeId,
+                types,
+                parts[2] instanceof RemoteTaskException unknown ? unknown.getCause() : null);
+        if (parts[2] instanceof RemoteTaskException unknown) {
+            remote.setStackTrace(unknown.getStackTrace());
+        }
+        return new Outcome.Failed(remote, types);
+    }
 
-    /**
-     * Returns whether the value is immutable and certainly serializable, so that the caller and the method may share
-     * the object. All other values are copied, even in a local call.
-     */
-    boolean isImmutable(@Nullable Object value);
+    /** Returns the names, or an empty list if any of them is not a valid class name. */
+    private static List<String> typeNames(String @Nullable [] names) {
+        boolean areNames = names != null
+                && Arrays.stream(names)
+                        .allMatch(
+                                name -> name != null && TYPE_NAME.matcher(name).matches());
+        return names != null && areNames ? List.of(names) : List.of();
+    }
 }

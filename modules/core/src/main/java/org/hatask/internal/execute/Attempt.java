@@ -30,32 +30,6 @@ public record Attempt(
         int depth,
         CallKeys keys) {
 
-    /** Creates an attempt without keys. */
-    public Attempt(
-            TaskDefinition task,
-            String taskId,
-            int number,
-            Partition partition,
-            long epoch,
-            long deadlineNanos,
-            String callerNode,
-            String callerContext,
-            Trace trace,
-            int depth) {
-        this(
-                task,
-                taskId,
-                number,
-                partition,
-                epoch,
-                deadlineNanos,
-                callerNode,
-                callerContext,
-                trace,
-                depth,
-                CallKeys.NONE);
-    }
-
     /** Creates an attempt of depth 0, whose caller is not a task. */
     public Attempt(
             TaskDefinition task,
@@ -67,7 +41,7 @@ public record Attempt(
             String callerNode,
             String callerContext,
             Trace trace) {
-        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, 0);
+        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, 0, CallKeys.NONE);
     }
 
     /** Creates an attempt without a group, a caller context or a trace. */

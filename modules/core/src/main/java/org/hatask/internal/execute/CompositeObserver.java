@@ -15,7 +15,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     }
 
     private static CallObserver both(CallObserver outer, CallObserver inner) {
-                return new CallObserver() {
+        return new CallObserver() {
             @Override
             public AttemptObserver attemptStarted(Node node, Attempt attempt, boolean isLocal) {
                 return both(outer.attemptStarted(node, attempt, isLocal), inner.attemptStarted(node, attempt, isLocal));
@@ -35,7 +35,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     }
 
     private static AttemptObserver both(AttemptObserver outer, AttemptObserver inner) {
-                return new AttemptObserver() {
+        return new AttemptObserver() {
             @Override
             public Trace trace() {
                 return inner.trace() == Trace.NONE ? outer.trace() : inner.trace();
@@ -53,7 +53,7 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         RunObserver outer = first.runStarted(attempt, origin);
         RunObserver inner = second.runStarted(attempt, origin);
-                return new RunObserver() {
+        return new RunObserver() {
             @Override
             public void returned() {
                 inner.returned();

@@ -1,7 +1,7 @@
 package org.hatask.internal.execute;
 
-import org.hatask.internal.codec.Supertypes;
 import java.util.Set;
+import org.hatask.internal.codec.Supertypes;
 
 /** Lists the types of Spring Security that hold credentials. Uses class names, because all its modules are optional. */
 final class CredentialTypes {

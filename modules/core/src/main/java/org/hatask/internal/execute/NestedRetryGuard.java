@@ -1,12 +1,12 @@
 package org.hatask.internal.execute;
 
-import org.hatask.internal.codec.Supertypes;
 import java.io.Serializable;
 import java.util.Set;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.TaskContext;
+import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -47,8 +47,7 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
 
     /** Recognizes aspects, which include those of Resilience4j, and the interceptors of Spring and Spring Retry. */
     private static boolean mayRetry(Advice advice) {
-        return advice instanceof AspectJAroundAdvice
-                || Supertypes.include(advice.getClass(), RETRY_INTERCEPTORS);
+        return advice instanceof AspectJAroundAdvice || Supertypes.include(advice.getClass(), RETRY_INTERCEPTORS);
     }
 
     @Override

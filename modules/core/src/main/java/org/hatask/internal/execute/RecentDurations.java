@@ -1,9 +1,9 @@
 package org.hatask.internal.execute;
 
-import java.util.stream.IntStream;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** Keeps the most recent durations of a task in a ring buffer, to compute percentiles. Thread-safe and lock-free. */
@@ -27,11 +27,14 @@ public final class RecentDurations {
         return addedCount.get();
     }
 
-/** Returns the given percentile of the kept durations, or null if there are none. */
-public @Nullable Duration percentile(int percent) {
-long[] sorted = IntStream.range(0, lastNanos.length()).mapToLong(lastNanos::get).filter(nanos -> nanos > 0).sorted().toArray();
-int count = sorted.length;
-return count == 0 ? null : Duration.ofNanos(sorted[Math.min(count - 1, count * percent / 100)]);
-}
-
+    /** Returns the given percentile of the kept durations, or null if there are none. */
+    public @Nullable Duration percentile(int percent) {
+        long[] sorted = IntStream.range(0, lastNanos.length())
+                .mapToLong(lastNanos::get)
+                .filter(nanos -> nanos > 0)
+                .sorted()
+                .toArray();
+        int count = sorted.length;
+        return count == 0 ? null : Duration.ofNanos(sorted[Math.min(count - 1, count * percent / 100)]);
+    }
 }

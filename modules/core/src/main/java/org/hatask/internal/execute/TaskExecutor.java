@@ -49,8 +49,8 @@ public final class TaskExecutor implements AutoCloseable {
     private static final long DRAIN_POLL_MILLIS = 2;
     private static final int DURATIONS_KEPT = 64;
 
-/** The shortest pause of a caller after a full queue. The caller lengthens its pauses while all nodes stay busy. */
-static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
+    /** The shortest pause of a caller after a full queue. The caller lengthens its pauses while all nodes stay busy. */
+    static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
 
     private final Mastership mastership;
     private final MasterAdmission masterAdmission;
@@ -79,46 +79,18 @@ static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
     /** Needs no limit of its own: {@link #remoteAttemptSlots} and the queues of the calling nodes limit the waiting calls. */
     private final KeyQueues keyQueues = new KeyQueues(Integer.MAX_VALUE);
 
-
-/** For each task, how many local attempts still run although their callers have stopped waiting. */
-private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashMap<>();
+    /** For each task, how many local attempts still run although their callers have stopped waiting. */
+    private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashMap<>();
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private volatile boolean closed;
     private volatile @Nullable String suspectReason;
-
 
     /** Wraps the call of a task's method. */
     public interface Decorator {
 
         /** Returns the call to make instead of {@code call}, which invokes the method with these arguments. */
         Callable<@Nullable Object> decorate(@Nullable Object[] arguments, Callable<@Nullable Object> call);
-    }
-
-    /**
-     * @param self supplies this node
-     * @param nanoTime the monotonic clock on which the deadlines of attempts are based
-     * @param observer is notified of every attempt that starts on this node
-     * @param callerContext restores the caller's thread-bound values for the task
-     */
-    public TaskExecutor(
-            ExecutorSettings settings,
-            Mastership mastership,
-            Supplier<Node> self,
-            TaskInvoker invoker,
-            LongSupplier nanoTime,
-            TaskObserver observer,
-            CallerContext callerContext) {
-        this(
-                settings,
-                mastership,
-                self,
-                invoker,
-                nanoTime,
-                observer,
-                callerContext,
-                ArgumentChanges.IGNORED,
-                () -> false);
     }
 
     /**
@@ -175,14 +147,14 @@ private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashM
             return runningAttempt.outcome();
         }
         String task = runningAttempt.taskName();
-                boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
+        boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
         if (usesRemoteSlot && !remoteAttemptSlots.tryAcquire(task)) {
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
             return runningAttempt.outcome();
         }
         CompletableFuture<Outcome> releasedOutcome = runningAttempt.outcome().whenComplete((done, error) -> {
             if (usesRemoteSlot) {
-                                remoteAttemptSlots.release(task);
+                remoteAttemptSlots.release(task);
             }
         });
         TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
@@ -219,7 +191,8 @@ private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashM
         if (runningAttempt.outcome().isDone()) {
             return runningAttempt.outcome();
         }
-        AtomicInteger abandoned = abandonedAttempts.computeIfAbsent(runningAttempt.taskName(), task -> new AtomicInteger());
+        AtomicInteger abandoned =
+                abandonedAttempts.computeIfAbsent(runningAttempt.taskName(), task -> new AtomicInteger());
         boolean blocking = !attempt.task().async();
         // The transaction of a test is never committed, so only the test's own thread can see the test's data.
         boolean onCallerThread = inTestTransaction.getAsBoolean();
@@ -308,7 +281,6 @@ private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashM
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
         }
     }
-
 
     private Outcome.Refused busyRefusal(RunningAttempt runningAttempt) {
         int threads = settings.threads();
@@ -536,7 +508,7 @@ private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashM
 
     private void watch() {
         long now = nanoTime.getAsLong();
-                for (RunningAttempt runningAttempt : runningAttempts) {
+        for (RunningAttempt runningAttempt : runningAttempts) {
             Throwable error = runningAttempt.engineError();
             if (error == null) {
                 stopIfOverdue(runningAttempt, now);
@@ -576,7 +548,7 @@ private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashM
                     now - attempt.deadlineNanos(),
                     runningFor.minus(attempt.task().timeout()).toNanos()));
             if (excess.compareTo(atLeast) >= 0) {
-                                found.add(new Overrun(attempt, runningFor, excess));
+                found.add(new Overrun(attempt, runningFor, excess));
             }
         }
         return found;

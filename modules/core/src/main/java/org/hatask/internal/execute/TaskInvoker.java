@@ -29,11 +29,6 @@ public final class TaskInvoker {
     private final Map<String, Method> invocableMethods = new ConcurrentHashMap<>();
     private final ThreadLocal<@Nullable TaskDefinition> markedTask = new ThreadLocal<>();
 
-    /** Creates an invoker that adds no values of the caller to the Reactor context. */
-    public TaskInvoker(BeanFactory beans) {
-        this(beans, CallerContext.NONE);
-    }
-
     public TaskInvoker(BeanFactory beans, CallerContext callerContext) {
         this.callerContext = callerContext;
         this.beans = beans;

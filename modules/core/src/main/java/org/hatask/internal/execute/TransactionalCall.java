@@ -1,11 +1,11 @@
 package org.hatask.internal.execute;
 
 import java.util.Set;
-import org.hatask.internal.codec.Supertypes;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
 
 /** Runs directly inside the transaction advice of a task, where the return value is known and the transaction is still open. */

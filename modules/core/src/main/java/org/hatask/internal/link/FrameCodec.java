@@ -154,7 +154,7 @@ final class FrameCodec {
                 .putLong(timestamps.sent())
                 .putLong(timestamps.echo())
                 .putLong(timestamps.held())
-                                .array();
+                .array();
     }
 
     private static byte[] encodeName(String value, int max, String field) {
@@ -257,8 +257,8 @@ final class FrameCodec {
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
         long epoch = in.getLong();
-Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
-                // Skip the fields that a later version may append.
+        Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
+        // Skip the fields that a later version may append.
         in.position(in.limit());
         String suspect = isSuspect ? reason : null;
         return new Frame.Heartbeat(
@@ -324,9 +324,8 @@ Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(
         return OneLine.of(text);
     }
 
-
     private static Refusal decodeRefusal(byte code) throws MalformedFrameException {
         Refusal[] refusals = Refusal.values();
-return refusals[inRange(code, 1, refusals.length, "refusal code") - 1];
+        return refusals[inRange(code, 1, refusals.length, "refusal code") - 1];
     }
 }

@@ -76,25 +76,30 @@ abstract class LinkEndpoint {
                 onHandshakeMessage(message);
             }
         } catch (TooLargeException e) {
-reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
-closeAfterInvalidMessage(CloseCode.TOO_BIG, String.valueOf(e.getMessage()));
+            reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
+            closeAfterInvalidMessage(CloseCode.TOO_BIG, String.valueOf(e.getMessage()));
         } catch (FailedException e) {
             reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
         }
     }
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
-final void onText() {
-reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
-closeAfterInvalidMessage(CloseCode.CANNOT_ACCEPT, "a text message");
-}
+    final void onText() {
+        reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
+        closeAfterInvalidMessage(CloseCode.CANNOT_ACCEPT, "a text message");
+    }
 
-private void closeAfterInvalidMessage(CloseCode code, String description) {
-Link establishedLink = link;
-if (establishedLink != null && establishedLink.isOpen()) {
-log.warn("Closing the {}: the peer sent {}. A new link is opened when needed. " + "Check for a proxy between the nodes that changes WebSocket messages", establishedLink, description);
-establishedLink.close(code, establishedLink + " was closed: the peer sent " + description);
-} }
+    private void closeAfterInvalidMessage(CloseCode code, String description) {
+        Link establishedLink = link;
+        if (establishedLink != null && establishedLink.isOpen()) {
+            log.warn(
+                    "Closing the {}: the peer sent {}. A new link is opened when needed. "
+                            + "Check for a proxy between the nodes that changes WebSocket messages",
+                    establishedLink,
+                    description);
+            establishedLink.close(code, establishedLink + " was closed: the peer sent " + description);
+        }
+    }
 
     private void onHandshakeMessage(ByteBuffer message) throws FailedException {
         Wire current;

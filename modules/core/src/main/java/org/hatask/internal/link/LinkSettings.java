@@ -41,9 +41,9 @@ public record LinkSettings(
     public LinkSettings {
         requirePositive(connectTimeout, "connect-timeout");
         requirePositive(heartbeatInterval, "heartbeat-interval");
-                                requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
-                requireAtLeast(maxMessageSize, maxWaiting, "max-waiting");
-                    }
+        requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
+        requireAtLeast(maxMessageSize, maxWaiting, "max-waiting");
+    }
 
     public static LinkSettings defaults() {
         return new LinkSettings(

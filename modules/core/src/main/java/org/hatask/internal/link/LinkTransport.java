@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. The returned futures complete on the reading thread of a connection, so dependent stages must not
  * block.
  */
-public final class LinkTransport implements TaskTransport {
+public final class LinkTransport implements AutoCloseable {
 
     private static final Logger log = LoggerFactory.getLogger(LinkTransport.class);
 
@@ -145,14 +145,41 @@ public final class LinkTransport implements TaskTransport {
 
     // --- calls
 
-    @Override
+    /**
+     * Sends an attempt to another node and returns a future of the outcome.
+     *
+     * <ul>
+     *   <li>{@link Outcome.NotSent} means that the node has certainly not received the complete call.
+     *   <li>{@link Outcome.Refused} means that the authenticated node has refused the call.
+     *   <li>{@link Outcome.Unknown} is reported as soon as no response can arrive.
+     *   <li>The future fails, with {@link org.hatask.TaskArgumentException}, only if the call exceeds a size limit of the transport.
+     * </ul>
+     *
+     * <p>The caller must enforce the deadline of the attempt. The future may complete on a thread that reads connections, so dependent
+     * stages must neither block nor call {@link Outcome#decode()}. Cancelling the future requests the node to stop the
+     * attempt, and does not wait.
+     *
+     * @param arguments the result of {@link org.hatask.internal.execute.ArgumentCodec#writeArguments}
+     */
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
         return route(
                 target,
                 PendingCall.of(callIds.incrementAndGet(), attempt, arguments).addressTo(target));
     }
 
-    @Override
+    /**
+     * Queries a node for the outcome of an attempt that was reported as {@link Outcome.Unknown} with a {@code callId}.
+     * The transport assigns that id when it sends the attempt. The future
+     * behaves like the future of {@link #send}, and completes with one of these outcomes:
+     *
+     * <ul>
+     *   <li>the outcome of the attempt, once the attempt has finished on the node;
+     *   <li>{@link Outcome.Refused} if the attempt was not started and never will be;
+     * <li>{@link Outcome.NotSent} if the query could not be sent now; the attempt itself may still have run;
+     *   <li>{@link Outcome.Unknown} if the node has no record of the call or has exited. If this outcome has a {@code callId}, the
+     *       query can be repeated.
+     * </ul>
+     */
     public CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
         return route(target, PendingCall.outcomeQuery(callId, attempt));
     }
@@ -175,19 +202,22 @@ public final class LinkTransport implements TaskTransport {
         return call.outcome();
     }
 
-    @Override
+    /**
+     * Returns false if the last attempt to reach the node failed. After a short backoff the node counts as reachable again, so that a
+     * call retries the connection.
+     */
     public boolean isReachable(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
         return peer == null || peer.isReachable(System.nanoTime());
     }
 
-    @Override
+    /** Returns whether waiting for the node is pointless, because no process listens at its address or the node is stopping. */
     public boolean isGone(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
         return peer != null && peer.isGone();
     }
 
-    @Override
+    /** Returns whether the node has announced that it stops and accepts no more calls. */
     public boolean isLeaving(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));
         return peer != null && peer.isLeaving();

@@ -11,10 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class MemoryNetwork {
 
-
     private final Set<MemoryPort> ports = ConcurrentHashMap.newKeySet();
     private final ClusterKeys keys = ClusterKeys.random();
-
 
     /** Returns the random cluster key that all nodes of this network share. */
     public ClusterKeys keys() {

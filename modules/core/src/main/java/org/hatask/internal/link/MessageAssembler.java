@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MessageAssembler {
 
-
-private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
 
     /**
      * Adds a part of a message.
@@ -30,12 +29,13 @@ private final ByteArrayOutputStream parts = new ByteArrayOutputStream();
             return part;
         }
         parts.writeBytes(FrameCodec.readRemaining(part));
-if (!last) { return null; }
-ByteBuffer message = ByteBuffer.wrap(parts.toByteArray());
-parts.reset();
-return message;
+        if (!last) {
+            return null;
+        }
+        ByteBuffer message = ByteBuffer.wrap(parts.toByteArray());
+        parts.reset();
+        return message;
     }
-
 
     /** Signals that a message exceeds the size limit. */
     static final class TooLargeException extends Exception {

@@ -30,7 +30,6 @@ import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallbackThreads;
-import org.hatask.internal.execute.StateCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
@@ -109,7 +108,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         deadline = context.getBean(ShutdownDeadline.class);
 
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
-        codec = new StateCodec(
+        codec = new ArgumentCodec(
                 settings.link().maxMessageSize(),
                 settings.applicationPackages(),
                 beans.getBean(KnownBeans.class),

@@ -5,6 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.anyLong;
+import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
+import static org.mockito.Mockito.withSettings;
 
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +27,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands;
-import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
 import org.hatask.internal.execute.Outcome;
@@ -33,7 +38,7 @@ import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.ValueCopier;
-import org.hatask.internal.link.TaskTransport;
+import org.hatask.internal.link.LinkTransport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -83,30 +88,18 @@ class DispatcherTest {
                 new ExecutorSettings(1, 1, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(new StaticListableBeanFactory(Map.of("bean", desk))),
+                new TaskInvoker(new StaticListableBeanFactory(Map.of("bean", desk)), CallerContext.NONE),
                 System::nanoTime,
                 TaskObserver.NONE,
-                CallerContext.NONE);
-        TaskTransport transport = new TaskTransport() {
-            @Override
-            public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
-                return answer;
-            }
-
-            @Override
-            public CompletableFuture<Outcome> queryOutcome(Node target, Attempt attempt, long callId) {
-                whenAsked.run();
-                return asked;
-            }
-
-            @Override
-            public boolean isReachable(Node target) {
-                return true;
-            }
-
-            @Override
-            public void close() {}
-        };
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false);
+        LinkTransport transport = mock(LinkTransport.class, withSettings().stubOnly());
+        when(transport.send(any(), any(), any())).thenAnswer(call -> answer);
+        when(transport.queryOutcome(any(), any(), anyLong())).thenAnswer(call -> {
+            whenAsked.run();
+            return asked;
+        });
         dispatcher = new Dispatcher(
                 cluster,
                 executor,

@@ -101,7 +101,7 @@ class BeansInExceptionsTest {
         context.registerBean("map", Map.class, () -> new HashMap<>(Map.of("apiKey", SECRET)));
         context.registerBean("proxy", Object.class, () -> new ProxyFactory(new Service()).getProxy());
         context.refresh();
-        codec = new StateCodec(1024 * 1024, List.of(), context.getBean(KnownBeans.class)::contains);
+        codec = new ArgumentCodec(1024 * 1024, List.of(), context.getBean(KnownBeans.class)::contains, List.of());
     }
 
     @AfterEach

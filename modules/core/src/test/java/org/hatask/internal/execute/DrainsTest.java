@@ -104,8 +104,18 @@ class DrainsTest {
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
         long deadline = nanos() + definition.timeout().toNanos();
-        Attempt attempt =
-                new Attempt(definition, "t" + ++calls, 1, Partition.CLUSTER, 7, deadline, "n2", "", Trace.NONE, depth);
+        Attempt attempt = new Attempt(
+                definition,
+                "t" + ++calls,
+                1,
+                Partition.CLUSTER,
+                7,
+                deadline,
+                "n2",
+                "",
+                Trace.NONE,
+                depth,
+                CallKeys.NONE);
         RunningAttempt entry = new RunningAttempt(
                 attempt, () -> new Object[0], () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
         if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {

@@ -25,7 +25,7 @@ class HostileJsonTest {
 
     private static final int MAX_MESSAGE = 1024 * 1024;
 
-    private final ArgumentCodec codec = new StateCodec(MAX_MESSAGE, List.of(), value -> false);
+    private final ArgumentCodec codec = new ArgumentCodec(MAX_MESSAGE, List.of(), value -> false, List.of());
 
     record Leaf(String name, int count) {}
 

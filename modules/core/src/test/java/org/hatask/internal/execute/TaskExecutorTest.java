@@ -114,10 +114,12 @@ class TaskExecutorTest {
                 new ExecutorSettings(1, 1, false),
                 heldEpoch::get,
                 () -> self,
-                new TaskInvoker(beans),
+                new TaskInvoker(beans, CallerContext.NONE),
                 this::nanoTime,
                 recorder,
-                CallerContext.NONE);
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false);
     }
 
     @AfterEach
@@ -852,10 +854,12 @@ class TaskExecutorTest {
                     new ExecutorSettings(4, 100, false),
                     heldEpoch::get,
                     () -> self,
-                    new TaskInvoker(bean),
+                    new TaskInvoker(bean, CallerContext.NONE),
                     System::nanoTime,
                     TaskObserver.NONE,
-                    CallerContext.NONE);
+                    CallerContext.NONE,
+                    ArgumentChanges.IGNORED,
+                    () -> false);
             List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
             for (int i = 0; i < 60; i++) {
                 Object[] number = {i};
@@ -962,10 +966,12 @@ class TaskExecutorTest {
                 new ExecutorSettings(1, 1, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(beans),
+                new TaskInvoker(beans, CallerContext.NONE),
                 nanos::get,
                 recorder,
-                CallerContext.NONE)) {
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false)) {
             Attempt own = new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, LONG.toNanos(), "n1");
             timed.submitLocal(own, () -> new Object[0], (arguments, call) -> () -> nanos.addAndGet(5_000_000))
                     .join();

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaTask;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
@@ -79,10 +80,12 @@ class StuckTaskWatchdogTest {
                 new ExecutorSettings(2, 4, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(beans),
+                new TaskInvoker(beans, CallerContext.NONE),
                 nanos::get,
                 TaskObserver.NONE,
-                CallerContext.NONE);
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false);
         watchdog = new StuckTaskWatchdog(
                 executor, () -> "n1", (task, node) -> blamed, () -> othersAreHealthy, givenUp::add);
     }

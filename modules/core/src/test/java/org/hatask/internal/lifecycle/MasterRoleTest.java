@@ -24,6 +24,7 @@ import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.Drains;
@@ -74,10 +75,12 @@ class MasterRoleTest {
             new ExecutorSettings(2, 2, false),
             held::get,
             () -> self,
-            new TaskInvoker(new StaticListableBeanFactory()),
+            new TaskInvoker(new StaticListableBeanFactory(), CallerContext.NONE),
             System::nanoTime,
             TaskObserver.NONE,
-            CallerContext.NONE);
+            CallerContext.NONE,
+            ArgumentChanges.IGNORED,
+            () -> false);
     private Exception obstacle;
 
     private static final MasterComponents NO_COMPONENTS = new MasterComponents(null, null);

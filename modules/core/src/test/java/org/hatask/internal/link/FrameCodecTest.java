@@ -131,7 +131,7 @@ class FrameCodecTest {
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))
                 .containsExactly(beat);
-            }
+    }
 
     @Test
     void aSignalOfALaterVersionIsAccepted() throws Exception {

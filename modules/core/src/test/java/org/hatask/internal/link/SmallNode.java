@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.HaTask;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.ExecutorSettings;
@@ -63,10 +64,12 @@ final class SmallNode {
                 new ExecutorSettings(16, 1000, false),
                 () -> 0,
                 () -> self,
-                new TaskInvoker(beans),
+                new TaskInvoker(beans, CallerContext.NONE),
                 System::nanoTime,
                 TaskObserver.NONE,
-                CallerContext.NONE);
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false);
         LinkTransport transport = new LinkTransport(
                 "test",
                 () -> self,

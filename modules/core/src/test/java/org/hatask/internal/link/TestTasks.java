@@ -134,18 +134,12 @@ final class TestTasks {
     }
 
     /** Encodes strings as UTF-8. Reading the result "slow to read" takes a minute, and the value "error in X" makes step X fail. */
-    static final class Codec implements ArgumentCodec {
+    static final class Codec extends ArgumentCodec {
 
         private static final String LOST = "lost: ";
 
-        @Override
-        public byte[] writeCheckpoint(TaskDefinition task, Object value) {
-            throw new UnsupportedOperationException();
-        }
-
-        @Override
-        public <T> T readCheckpoint(TaskDefinition task, byte[] json, Class<T> type) {
-            throw new UnsupportedOperationException();
+        Codec() {
+            super(Integer.MAX_VALUE, List.of(), value -> false, List.of());
         }
 
         @Override
@@ -200,11 +194,6 @@ final class TestTasks {
         @Override
         public byte[] writeError(TaskDefinition task, Outcome.Failed failure) {
             return bytes(failure.error().getMessage());
-        }
-
-        @Override
-        public byte[] writeErrorForStore(TaskDefinition task, Outcome.Failed failure) {
-            return writeError(task, failure);
         }
 
         @Override

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class StateCodecTest {
+class ArgumentCodecTest {
 
     record Trade(String id, Instant at, List<Long> parts) {}
 
@@ -37,7 +37,7 @@ class StateCodecTest {
         public void nothing() {}
     }
 
-    private final StateCodec codec = new StateCodec(1024 * 1024, List.of(), value -> false);
+    private final ArgumentCodec codec = new ArgumentCodec(1024 * 1024, List.of(), value -> false, List.of());
     private final TaskDefinition book = Tasks.of(Desk.class, "book");
     private final TaskDefinition note = Tasks.of(Desk.class, "note");
     private final TaskDefinition nothing = Tasks.of(Desk.class, "nothing");
