@@ -13,9 +13,9 @@ import org.hatask.internal.autoconfigure.HaStandbyAutoConfiguration;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
-import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.StandbyStatus;
-import org.hatask.internal.standby.StandbyStatus.StandbyState;
+import org.hatask.internal.masteronly.MasterComponents;
+import org.hatask.internal.masteronly.StandbyStatus;
+import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -164,7 +164,7 @@ class ColdStandbyClusterTest {
     }
 
     private static StandbyStatus status(HaTestCluster nodes, String id) {
-        return nodes.node(id).bean(ColdStandby.class).status();
+        return nodes.node(id).bean(MasterComponents.class).standbyStatus();
     }
 
     private static void awaitPrimary(HaTestCluster nodes, String id, String other) {

@@ -12,13 +12,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.component.ComponentStatus.ComponentState;
-import org.hatask.internal.component.InvalidMasterOnlyException;
-import org.hatask.internal.component.MasterComponents;
+import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
+import org.hatask.internal.masteronly.InvalidMasterOnlyException;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.spi.JdbcFence;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Proof;
@@ -203,6 +205,29 @@ class MasterOnlyLoneNodeTest {
             assertThat(components.isBusy(feeds)).isTrue();
             Feed.SHARED_POOL.shutdown();
         });
+    }
+
+    @MasterOnly
+    static class Archive {}
+
+    @Test
+    void aLazyBeanWhoseCreationFailsIsCreatedAgain() {
+        AtomicBoolean mounted = new AtomicBoolean();
+        Supplier<Archive> archive = () -> {
+            if (!mounted.get()) {
+                throw new IllegalStateException("no disk");
+            }
+            return new Archive();
+        };
+        node.withBean(Archive.class, archive, definition -> definition.setLazyInit(true))
+                .run(context -> {
+                    MasterComponents components = context.getBean(MasterComponents.class);
+                    await().until(() -> components.statuses().get(0).problem() != null);
+
+                    mounted.set(true);
+
+                    await().until(() -> state(components), ComponentState.RUNNING::equals);
+                });
     }
 
     /** Starts only when the test allows that, and ignores interrupts meanwhile. */

@@ -53,15 +53,13 @@ class ArchitectureTest {
             .definedBy(INTERNAL + "execute")
             .layer("tracing")
             .definedBy(INTERNAL + "tracing")
-            .layer("standby")
-            .definedBy(INTERNAL + "standby")
-            .layer("component")
-            .definedBy(INTERNAL + "component")
+            .layer("masteronly")
+            .definedBy(INTERNAL + "masteronly")
             .whereLayer("lifecycle")
-            .mayOnlyAccessLayers("link", "failure", "execute", "component")
+            .mayOnlyAccessLayers("link", "failure", "execute", "masteronly")
             .whereLayer("dispatch")
-            .mayOnlyAccessLayers("link", "failure", "execute", "component")
-            .whereLayer("component")
+            .mayOnlyAccessLayers("link", "failure", "execute", "masteronly")
+            .whereLayer("masteronly")
             .mayOnlyAccessLayers("execute")
             .whereLayer("link")
             .mayOnlyAccessLayers("failure", "execute")
@@ -70,9 +68,7 @@ class ArchitectureTest {
             .whereLayer("tracing")
             .mayOnlyAccessLayers("execute")
             .whereLayer("execute")
-            .mayNotAccessAnyLayer()
-            .whereLayer("standby")
-            .mayOnlyAccessLayers("component", "execute");
+            .mayNotAccessAnyLayer();
 
     /** Other packages use the interfaces in the package {@code cluster}. */
     @ArchTest

@@ -1,6 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.internal.masteronly.InvalidMasterOnlyException;
 import org.springframework.aot.AotDetector;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.properties.bind.BindException;

@@ -8,8 +8,6 @@ import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.codec.KnownBeans;
-import org.hatask.internal.component.MasterComponents;
-import org.hatask.internal.component.ScheduledMethodProcessor;
 import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreElection;
 import org.hatask.internal.coordination.memory.MemoryStore;
@@ -36,6 +34,7 @@ import org.hatask.internal.intercept.TestSupport;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.link.ClusterKeys;
 import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.EngineSettings;
@@ -49,12 +48,8 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
-import org.springframework.beans.factory.config.BeanDefinition;
-import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.support.BeanDefinitionRegistry;
-import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.LazyInitializationExcludeFilter;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
@@ -72,7 +67,6 @@ import org.springframework.core.Ordered;
 import org.springframework.core.annotation.Order;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
-import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -137,29 +131,6 @@ public class HaAutoConfiguration {
     @Bean
     static BeanPostProcessor haTransactionPostProcessor() {
         return Transaction.postProcessor();
-    }
-
-    /**
-     * Replaces Spring's {@code @Scheduled} processor with the subclass {@link ScheduledMethodProcessor}, which leaves
-     * out the tasks. The bean is found by type, because its name differs between Spring
-     * versions.
-     */
-    @Bean
-    static BeanFactoryPostProcessor haScheduledMethodProcessor() {
-        return beans -> {
-            BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
-            for (String name : beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false)) {
-                BeanDefinition original = registry.getBeanDefinition(name);
-                if (original.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
-                        && !ScheduledMethodProcessor.class.getName().equals(original.getBeanClassName())) {
-                    RootBeanDefinition replacement = new RootBeanDefinition(ScheduledMethodProcessor.class);
-                    replacement.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
-                    replacement.getPropertyValues().addPropertyValues(original.getPropertyValues());
-                    registry.removeBeanDefinition(name);
-                    registry.registerBeanDefinition(name, replacement);
-                }
-            }
-        };
     }
 
     /**

@@ -1,16 +1,16 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.component.ComponentHost;
-import org.hatask.internal.component.ComponentMonitor;
-import org.hatask.internal.component.ComponentScanner;
-import org.hatask.internal.component.MarkedBeans;
-import org.hatask.internal.component.MasterComponents;
-import org.hatask.internal.component.MessageListeners;
+import org.hatask.internal.masteronly.ColdStandby;
+import org.hatask.internal.masteronly.ComponentHost;
+import org.hatask.internal.masteronly.ComponentMonitor;
+import org.hatask.internal.masteronly.ComponentPostProcessor;
+import org.hatask.internal.masteronly.ComponentScanner;
+import org.hatask.internal.masteronly.MasterComponents;
+import org.hatask.internal.masteronly.MessageListeners;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.NodeLifecycle;
 import org.hatask.internal.node.ShutdownDeadline;
-import org.hatask.internal.standby.MasterOnlyBeans;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanFactory;
@@ -25,34 +25,33 @@ import org.springframework.context.annotation.Configuration;
 class HaComponentConfiguration {
 
     @Bean
-    static MarkedBeans haMarkedBeans(ConfigurableListableBeanFactory beans) {
-        return new MarkedBeans(beans);
+    static ComponentPostProcessor haComponentPostProcessor(ConfigurableListableBeanFactory beans) {
+        return new ComponentPostProcessor(beans);
     }
 
     @Bean
-    static MessageListeners haMessageListeners(ConfigurableListableBeanFactory beans, MarkedBeans marked) {
-        return new MessageListeners((AbstractBeanFactory) beans, marked);
+    static MessageListeners haMessageListeners(
+            ConfigurableListableBeanFactory beans, ComponentPostProcessor processor) {
+        return new MessageListeners((AbstractBeanFactory) beans, processor);
     }
 
     @Bean
     MasterComponents haMasterComponents(
             ConfigurableApplicationContext context,
-            MarkedBeans marked,
-            ObjectProvider<MasterOnlyBeans> coldStandby,
+            ComponentPostProcessor processor,
+            ObjectProvider<ColdStandby> coldStandby,
             ClusterParts parts,
             HaProperties properties) {
-        MasterOnlyBeans deferred = coldStandby.getIfAvailable();
         return new MasterComponents(
                 new ComponentScanner(
                         context.getBeanFactory(),
-                        marked,
+                        processor,
                         () -> context.getBean(Engine.class).tasks(),
-                        properties.partitions(),
-                        deferred != null),
+                        properties.partitions()),
                 new ComponentHost(
                         context,
-                        marked,
-                        name -> deferred == null ? context.getBean(name) : deferred.instance(name),
+                        processor,
+                        coldStandby.getIfAvailable(),
                         parts.state(),
                         parts::groups,
                         ShutdownDeadline.drainTimeout(context.getEnvironment()),

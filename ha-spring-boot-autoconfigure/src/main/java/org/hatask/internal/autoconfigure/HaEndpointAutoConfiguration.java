@@ -2,7 +2,6 @@ package org.hatask.internal.autoconfigure;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;
-import java.util.function.Supplier;
 import org.hatask.internal.actuator.CommandParameterCheck;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
@@ -11,17 +10,14 @@ import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.actuator.RecentEvents;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.TransactionalTasks;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.metrics.StatusMeters;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
-import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
@@ -117,7 +113,6 @@ public class HaEndpointAutoConfiguration {
             Engine engine,
             RecentEvents events,
             MasterComponents components,
-            ObjectProvider<ColdStandby> standby,
             TaskManager durable,
             ListableBeanFactory beans,
             Supervisor supervisor) {
@@ -135,7 +130,7 @@ public class HaEndpointAutoConfiguration {
                 engine.health(),
                 events,
                 components,
-                status(standby),
+                components::standbyStatus,
                 durable::status,
                 task -> beans.getBeanProvider(TaskStore.class).stream()
                         .anyMatch(store -> new TransactionalTasks(beans, store).includes(task)),
@@ -145,17 +140,10 @@ public class HaEndpointAutoConfiguration {
         return reporter;
     }
 
-    private static Supplier<@Nullable StandbyStatus> status(ObjectProvider<ColdStandby> standby) {
-        return () -> {
-            ColdStandby cold = standby.getIfAvailable();
-            return cold == null ? null : cold.status();
-        };
-    }
-
     @Bean
     HaHealth haHealth(
             ClusterParts parts,
-            ObjectProvider<ColdStandby> standby,
+            MasterComponents components,
             HaReporter reporter,
             ObjectProvider<HaEndpoint> endpoint,
             Environment environment) {
@@ -165,7 +153,7 @@ public class HaEndpointAutoConfiguration {
                 parts.state(),
                 parts.election().mastership(),
                 parts.coordination(),
-                status(standby),
+                components::standbyStatus,
                 reporter,
                 detailed);
     }

@@ -1,11 +1,8 @@
 package org.hatask.internal.autoconfigure;
 
-import java.time.Clock;
 import org.hatask.StandbyException;
-import org.hatask.internal.component.MasterComponents;
-import org.hatask.internal.node.ShutdownDeadline;
-import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.MasterOnlyBeans;
+import org.hatask.internal.masteronly.ColdStandby;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
@@ -15,7 +12,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplicat
 import org.springframework.boot.autoconfigure.condition.SpringBootCondition;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
@@ -40,23 +36,8 @@ import reactor.core.publisher.Mono;
 public class HaStandbyAutoConfiguration {
 
     @Bean
-    static MasterOnlyBeans haMasterOnlyBeans() {
-        return new MasterOnlyBeans();
-    }
-
-    @Bean
-    ColdStandby haColdStandby(
-            ConfigurableApplicationContext context,
-            MasterOnlyBeans marked,
-            MasterComponents components,
-            Environment environment) {
-        return new ColdStandby(
-                context,
-                marked,
-                components,
-                ShutdownDeadline.drainTimeout(environment),
-                Clock.systemUTC(),
-                System::nanoTime);
+    static ColdStandby haColdStandby(ConfigurableListableBeanFactory beans) {
+        return new ColdStandby(beans);
     }
 
     /**

@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.internal.masteronly.InvalidMasterOnlyException;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;

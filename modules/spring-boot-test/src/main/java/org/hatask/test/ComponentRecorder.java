@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.TaskContext;
-import org.hatask.internal.component.ComponentParts;
+import org.hatask.internal.masteronly.ComponentParts;
 import org.springframework.context.Lifecycle;
 
 /**

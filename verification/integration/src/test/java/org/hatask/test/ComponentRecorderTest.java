@@ -6,7 +6,7 @@ import static org.mockito.Mockito.when;
 
 import java.util.OptionalLong;
 import org.hatask.TaskContext;
-import org.hatask.internal.component.ComponentParts;
+import org.hatask.internal.masteronly.ComponentParts;
 import org.junit.jupiter.api.Test;
 import org.springframework.context.Lifecycle;
 

@@ -8,7 +8,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 

@@ -13,7 +13,7 @@ import java.util.Set;
 import org.hatask.Role;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.masteronly.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -22,7 +22,6 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.dispatch.MissingLinks;
@@ -34,7 +33,8 @@ import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.Reachability;
-import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.masteronly.MasterComponents;
+import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 

@@ -28,7 +28,7 @@ import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
 import org.hatask.internal.link.LinkProblem;
-import org.hatask.internal.standby.StandbyStatus;
+import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;

@@ -25,7 +25,7 @@ public interface CommandHandler {
     void onDemoted();
 
     /**
-     * Reverts the operator's choice of this node as master, because this node could not start its {@link MasterDuties}. Returns
+     * Reverts the operator's choice of this node as master, because this node could not start its {@code @MasterOnly} beans. Returns
      * immediately.
      */
     void onPromotionFailed(String reason);

@@ -34,7 +34,7 @@ public interface MasterElection extends AutoCloseable {
     void resign(String cause, Duration atMost);
 
     /**
-     * Releases the mastership without a hand-over, because this node cannot start its {@link MasterDuties}. If only operators choose the
+     * Releases the mastership without a hand-over, because this node cannot start its {@code @MasterOnly} beans. If only operators choose the
      * master, this node does not try again before the next promotion. Does nothing unless this node is master in the given epoch. Returns
      * immediately.
      *

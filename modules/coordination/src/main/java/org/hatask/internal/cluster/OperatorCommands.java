@@ -75,7 +75,7 @@ public record OperatorCommands(
 
     /**
      * The effect of the latest promotion or demotion. A promotion sets {@code nodeId}, and a demotion sets {@code demoted} instead. The
-     * appointed node is the node that an operator has chosen as master. A node can fail to become master if its {@link MasterDuties} do not
+     * appointed node is the node that an operator has chosen as master. A node can fail to become master if its {@code @MasterOnly} beans do not
      * start.
      *
      * @param nodeId the node that should be master; null after a demotion

@@ -6,10 +6,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.coordination.groups.GroupListener;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.masteronly.MasterComponents;
 
 /**
  * A <em>group</em> is a separate mastership for some tasks, and is split into <em>partitions</em> that each have their

@@ -11,7 +11,6 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.GroupCommandHandler;
-import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Membership;
@@ -28,7 +27,6 @@ import org.hatask.internal.execute.Drains;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.GroupRole;
 import org.hatask.internal.lifecycle.MasterRole;
-import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -89,7 +87,7 @@ public final class ClusterParts implements AutoCloseable {
         events = new ClusterEvents(name, context, store.loop(), store.problems());
         state.addListener(events);
         role = new MasterRole(
-                SingletonSupplier.of(() -> roleCollaborators(context)),
+                SingletonSupplier.of(this::roleCollaborators),
                 new MastershipPublisher(),
                 transitionThread,
                 drainLimits);
@@ -113,14 +111,9 @@ public final class ClusterParts implements AutoCloseable {
                 .withComponents(engine.get().components().groups());
     }
 
-    private MasterRole.RoleCollaborators roleCollaborators(BeanFactory beans) {
-        MasterDuties duties = beans.getBeanProvider(MasterDuties.class).getIfAvailable(() -> MasterDuties.NONE);
+    private MasterRole.RoleCollaborators roleCollaborators() {
         return new MasterRole.RoleCollaborators(
-                engine.get().executor(),
-                election,
-                commands,
-                duties,
-                engine.get().components());
+                engine.get().executor(), election, commands, engine.get().components());
     }
 
     public String name() {

@@ -1,6 +1,7 @@
 package org.hatask.internal.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
@@ -10,20 +11,21 @@ import java.util.Queue;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaTask;
+import org.hatask.MasterOnly;
 import org.hatask.Role;
+import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
-import org.hatask.internal.cluster.MasterDuties;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallerContext;
@@ -36,13 +38,22 @@ import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.masteronly.ColdStandby;
+import org.hatask.internal.masteronly.ComponentHost;
+import org.hatask.internal.masteronly.ComponentPostProcessor;
+import org.hatask.internal.masteronly.ComponentScanner;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.context.support.GenericApplicationContext;
 
-/** Tests promotion and demotion with a real executor. The test runs the steps of the duties thread manually. */
+/** Tests promotion and demotion with a real executor and a real component. The test runs the steps of the transition thread manually. */
 @Timeout(30)
 class MasterRoleTest {
 
@@ -67,8 +78,8 @@ class MasterRoleTest {
     private static final Drains.DrainLimits LIMITS =
             new Drains.DrainLimits(Duration.ofSeconds(20), Duration.ofSeconds(30));
 
-    private final List<String> happened = new ArrayList<>();
-    private final Queue<Runnable> dutiesThread = new ConcurrentLinkedQueue<>();
+    private final List<String> happened = new CopyOnWriteArrayList<>();
+    private final Queue<Runnable> transitions = new ConcurrentLinkedQueue<>();
     private final AtomicLong held = new AtomicLong();
     private final Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final TaskExecutor executor = new TaskExecutor(
@@ -81,24 +92,24 @@ class MasterRoleTest {
             CallerContext.NONE,
             ArgumentChanges.IGNORED,
             () -> false);
-    private Exception obstacle;
+    private final GenericApplicationContext context = new GenericApplicationContext();
+    private final CompletableFuture<Void> mayFinish = new CompletableFuture<>();
+    private volatile Callable<?> creation = () -> null;
 
-    private static final MasterComponents NO_COMPONENTS = new MasterComponents(null, null);
+    @MasterOnly
+    class Feed implements InitializingBean, DisposableBean {
 
-    private final MasterDuties duties = new MasterDuties() {
         @Override
-        public void onPromoted(long epoch) throws Exception {
-            happened.add("promote " + epoch);
-            if (obstacle != null) {
-                throw obstacle;
-            }
+        public void afterPropertiesSet() throws Exception {
+            happened.add("create");
+            creation.call();
         }
 
         @Override
-        public void onDemoted(long epoch) {
-            happened.add("demote " + epoch);
+        public void destroy() {
+            happened.add("destroy");
         }
-    };
+    }
 
     private final MasterElection election = new MasterElection() {
         @Override
@@ -169,17 +180,49 @@ class MasterRoleTest {
         }
     };
 
-    private MasterRole role(MasterDuties which) {
+    private MasterRole coldRole() {
+        ColdStandby cold = new ColdStandby(context.getBeanFactory());
+        context.addBeanFactoryPostProcessor(cold);
+        context.registerBean("feed", Feed.class, Feed::new);
+        return role(cold, audience);
+    }
+
+    private MasterRole role(ColdStandby cold, MastershipListener listener) {
+        ComponentPostProcessor processor = new ComponentPostProcessor(context.getBeanFactory());
+        MasterComponents components = new MasterComponents(
+                new ComponentScanner(context.getBeanFactory(), processor, () -> new TaskRegistry(List.of()), null),
+                new ComponentHost(
+                        context,
+                        processor,
+                        cold,
+                        new ClusterState(self, Runnable::run),
+                        election::mastership,
+                        LIMITS.timeout(),
+                        LIMITS.timeout(),
+                        System::nanoTime));
+        context.registerBean(MasterComponents.class, () -> components);
+        context.refresh();
+        components.scan();
         return new MasterRole(
-                () -> new MasterRole.RoleCollaborators(executor, election, operations, which, NO_COMPONENTS),
-                audience,
-                dutiesThread::add,
+                () -> new MasterRole.RoleCollaborators(executor, election, operations, components),
+                listener,
+                transitions::add,
                 LIMITS);
     }
 
-    private void runDuties() {
-        while (!dutiesThread.isEmpty()) {
-            dutiesThread.remove().run();
+    /** Starts a promotion in epoch 3, and returns when the creation of the component has begun. */
+    private MasterRole promoting(Callable<?> slowCreation) {
+        creation = slowCreation;
+        MasterRole role = coldRole();
+        held.set(3);
+        role.onGained(3);
+        await().until(() -> happened.contains("create"));
+        return role;
+    }
+
+    private void runTransitions() {
+        while (!transitions.isEmpty()) {
+            transitions.remove().run();
         }
     }
 
@@ -194,12 +237,14 @@ class MasterRoleTest {
 
     @AfterEach
     void close() {
+        mayFinish.complete(null);
+        context.close();
         executor.close();
     }
 
     @Test
-    void withoutDutiesTasksAreAdmittedAtOnce() {
-        MasterRole role = role(MasterDuties.NONE);
+    void withoutColdStandbyTasksAreAdmittedAtOnce() {
+        MasterRole role = role(null, audience);
         held.set(3);
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
 
@@ -211,188 +256,130 @@ class MasterRoleTest {
 
     @Test
     void tasksAreAdmittedAndTheApplicationIsNotifiedOnlyAfterThePromotionCompletes() {
-        MasterRole role = role(duties);
-        held.set(3);
-        role.onGained(3);
+        MasterRole role = promoting(mayFinish::join);
         assertThat(attempt())
                 .isEqualTo(new Outcome.Refused(
                         Refusal.NOT_MASTER, "node n1 is being promoted or is handing over its mastership"));
         assertThat(role.isActive()).isFalse();
 
-        runDuties();
+        mayFinish.complete(null);
+        runTransitions();
 
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
-        assertThat(happened).containsExactly("promote 3", "note: took up 3", "told: gained 3");
+        assertThat(happened).containsExactly("create", "note: took up 3", "told: gained 3");
     }
 
     @Test
     void aNodeWhosePromotionFailsResignsAndAdmitsNoTask() {
-        MasterRole role = role(duties);
-        obstacle = new IllegalStateException("disk is full");
+        MasterRole role = coldRole();
+        creation = () -> {
+            throw new IllegalStateException("disk is full");
+        };
+        String reason = "Bean 'feed' failed to start: IllegalStateException: disk is full";
         held.set(3);
         role.onGained(3);
-        runDuties();
+        runTransitions();
 
         assertThat(happened)
-                .containsExactly(
-                        "promote 3", "note: failed, disk is full", "release 3: its promotion failed: disk is full");
+                .containsExactly("create", "note: failed, " + reason, "release 3: its promotion failed: " + reason);
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
         assertThat(role.isActive()).isFalse();
-        // The election reports the loss later. No duties are running, so none are stopped.
+        // The election reports the loss later. No bean exists, so none is destroyed.
         role.onLost(3, "given back");
-        runDuties();
-        assertThat(happened).doesNotContain("demote 3");
+        runTransitions();
+        assertThat(happened).doesNotContain("destroy");
     }
 
     @Test
-    void aMastershipLostBeforeItsDutiesBeganIsNotTakenUp() {
-        MasterRole role = role(duties);
+    void aMastershipLostBeforeTheTransitionThreadRunsIsNotReported() {
+        MasterRole role = role(null, audience);
         held.set(3);
         role.onGained(3);
         held.set(0);
         role.onLost(3, "lost its session");
-        runDuties();
+        runTransitions();
 
         assertThat(happened).containsExactly("note: demoted");
         assertThat(role.isActive()).isFalse();
     }
 
     @Test
-    void aMastershipLostWhileItsDutiesAreTakenUpIsLaidDownAndNeverOpened() {
-        MasterRole[] role = new MasterRole[1];
-        MasterDuties slow = new MasterDuties() {
-            @Override
-            public void onPromoted(long epoch) {
-                happened.add("promote " + epoch);
-                held.set(0);
-                role[0].onLost(epoch, "lost its session");
-            }
-
-            @Override
-            public void onDemoted(long epoch) {
-                happened.add("demote " + epoch);
-            }
-        };
-        role[0] = role(slow);
-        held.set(3);
-        role[0].onGained(3);
-        runDuties();
-
-        assertThat(happened).containsExactly("promote 3", "demote 3", "note: demoted");
-        assertThat(role[0].isActive()).isFalse();
-        held.set(3);
-        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
-    }
-
-    @Test
-    void aHandOverWhileItsDutiesAreTakenUpIsNotOpenedAgain() {
-        MasterRole[] role = new MasterRole[1];
-        CompletableFuture<?>[] quiet = new CompletableFuture<?>[1];
-        MasterDuties slow = new MasterDuties() {
-            @Override
-            public void onPromoted(long epoch) {
-                happened.add("promote " + epoch);
-                quiet[0] = role[0].onHandOver(epoch, "promotion of n2");
-            }
-
-            @Override
-            public void onDemoted(long epoch) {
-                happened.add("demote " + epoch);
-            }
-        };
-        role[0] = role(slow);
-        held.set(3);
-        role[0].onGained(3);
-        runDuties();
-
-        assertThat(quiet[0]).isDone();
-        assertThat(happened).containsExactly("promote 3", "demote 3");
-        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
-    }
-
-    @Test
-    void dutiesThatAreTakenUpInVainAreInterruptedAndTakeNoAppointmentBack() throws Exception {
-        CountDownLatch starting = new CountDownLatch(1);
-        MasterDuties endless = new MasterDuties() {
-            @Override
-            public void onPromoted(long epoch) throws InterruptedException {
-                starting.countDown();
-                new CountDownLatch(1).await();
-            }
-
-            @Override
-            public void onDemoted(long epoch) {
-                happened.add("demote " + epoch);
-            }
-        };
-        MasterRole role = role(endless);
-        held.set(3);
-        role.onGained(3);
-        CompletableFuture<Void> running = CompletableFuture.runAsync(this::runDuties);
-        starting.await();
+    void aLossDuringThePromotionDestroysTheBeansAndAdmitsNoTask() {
+        MasterRole role = promoting(mayFinish::join);
 
         role.onLost(3, "lost its session");
+        mayFinish.complete(null);
+        runTransitions();
 
-        assertThat(running).succeedsWithin(Duration.ofSeconds(20));
-        runDuties();
-        assertThat(happened).containsExactly("note: demoted");
+        assertThat(happened).containsExactly("create", "destroy", "note: demoted");
+        assertThat(role.isActive()).isFalse();
+        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
     }
 
     @Test
-    void theSameEpochGainedAgainWhileItIsTakenUpIsOpenedOnlyByItsOwnDuties() {
-        MasterRole[] role = new MasterRole[1];
-        boolean[] again = new boolean[1];
-        MasterDuties slow = new MasterDuties() {
-            @Override
-            public void onPromoted(long epoch) {
-                happened.add("promote " + epoch);
-                if (!again[0]) {
-                    again[0] = true;
-                    role[0].onLost(epoch, "the lease expired before a renewal succeeded");
-                    role[0].onGained(epoch);
-                } else {
-                    assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
-                }
-            }
+    void aHandOverDuringThePromotionDestroysTheBeansAndAdmitsNoTask() {
+        MasterRole role = promoting(mayFinish::join);
 
-            @Override
-            public void onDemoted(long epoch) {
-                happened.add("demote " + epoch);
-                assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
-            }
-        };
-        role[0] = role(slow);
-        held.set(3);
-        role[0].onGained(3);
-        runDuties();
+        CompletableFuture<?> quiet = role.onHandOver(3, "promotion of n2");
+        mayFinish.complete(null);
+        await().until(() -> transitions.size() == 2);
+        runTransitions();
+
+        assertThat(quiet).isDone();
+        assertThat(happened).containsExactly("create", "destroy");
+        assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void aLossInterruptsThePromotionAndKeepsTheAppointment() {
+        MasterRole role = promoting(mayFinish::get);
+
+        role.onLost(3, "lost its session");
+        runTransitions();
+
+        assertThat(happened).containsExactly("create", "note: demoted");
+    }
+
+    @Test
+    void anEpochThatIsRegainedDuringItsPromotionAdmitsTasksOnlyAfterTheSecondPromotion() {
+        MasterRole role = promoting(() -> {
+            mayFinish.join();
+            return happened.add(attempt().getClass().getSimpleName());
+        });
+
+        role.onLost(3, "the lease expired before a renewal succeeded");
+        role.onGained(3);
+        mayFinish.complete(null);
+        runTransitions();
 
         assertThat(happened)
-                .containsSubsequence("promote 3", "demote 3", "promote 3", "told: gained 3")
+                .containsSubsequence("create", "Refused", "destroy", "create", "Refused", "told: gained 3")
                 .doesNotContain("told: lost 3");
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
     }
 
     @Test
     void theSameEpochGainedOnceMoreIsTakenUpOnceMore() {
-        MasterRole role = role(duties);
+        MasterRole role = coldRole();
         held.set(3);
         role.onGained(3);
-        runDuties();
+        runTransitions();
         role.onLost(3, "the lease expired before a renewal succeeded");
         role.onGained(3);
-        runDuties();
+        runTransitions();
 
         assertThat(happened)
-                .containsSubsequence("promote 3", "demote 3", "told: lost 3", "promote 3", "told: gained 3");
+                .containsSubsequence("create", "destroy", "create", "told: gained 3")
+                .containsSubsequence("destroy", "told: lost 3", "told: gained 3");
         assertThat(attempt()).isInstanceOf(Outcome.Succeeded.class);
     }
 
     @Test
     void aHandOverServesCallsWhileItWaitsForARunningCallAndNoneAfterwards() throws Exception {
-        MasterRole role = role(duties);
+        MasterRole role = coldRole();
         held.set(3);
         role.onGained(3);
-        runDuties();
+        runTransitions();
         CountDownLatch entered = new CountDownLatch(1);
         CountDownLatch leave = new CountDownLatch(1);
         CompletableFuture<Outcome> running = CompletableFuture.supplyAsync(() -> attempt(() -> {
@@ -409,10 +396,10 @@ class MasterRoleTest {
         assertThat(quiet).isNotDone();
         leave.countDown();
         assertThat(running).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.Succeeded.class);
-        org.awaitility.Awaitility.await().until(() -> !dutiesThread.isEmpty());
-        runDuties();
+        await().until(() -> !transitions.isEmpty());
+        runTransitions();
         assertThat(quiet).succeedsWithin(Duration.ofSeconds(20));
-        assertThat(happened).endsWith("demote 3");
+        assertThat(happened).endsWith("destroy");
         assertThat(attempt()).isInstanceOf(Outcome.Refused.class);
     }
 
@@ -433,20 +420,15 @@ class MasterRoleTest {
                 return new CompletableFuture<>();
             }
         };
-        role[0] = new MasterRole(
-                () -> new MasterRole.RoleCollaborators(
-                        executor, election, operations, MasterDuties.NONE, NO_COMPONENTS),
-                watching,
-                dutiesThread::add,
-                LIMITS);
+        role[0] = role(null, watching);
         held.set(3);
         role[0].onGained(3);
-        runDuties();
+        runTransitions();
 
         CompletableFuture<?> quiet = role[0].onHandOver(3, "promotion of n2");
 
         assertThat(active).containsExactly(false);
-        runDuties();
+        runTransitions();
         assertThat(quiet).isDone();
     }
 }

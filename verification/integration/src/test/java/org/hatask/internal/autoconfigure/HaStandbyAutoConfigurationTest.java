@@ -9,6 +9,7 @@ import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.Boot;
 import org.hatask.HaException;
@@ -19,12 +20,13 @@ import org.hatask.StandbyException;
 import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
-import org.hatask.internal.cluster.MasterDuties;
-import org.hatask.internal.component.InvalidMasterOnlyException;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.masteronly.ColdStandby;
+import org.hatask.internal.masteronly.InvalidMasterOnlyException;
+import org.hatask.internal.masteronly.MasterComponents;
+import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.node.Engine;
-import org.hatask.internal.standby.ColdStandby;
-import org.hatask.internal.standby.StandbyStatus;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +41,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Scope;
@@ -84,6 +87,10 @@ class HaStandbyAutoConfigurationTest {
     @BeforeEach
     void clear() {
         MADE.set(0);
+    }
+
+    private static void promote(ApplicationContext context) {
+        context.getBean(MasterComponents.class).onGained(Partition.CLUSTER, 1).join();
     }
 
     interface Pricing {
@@ -139,19 +146,20 @@ class HaStandbyAutoConfigurationTest {
                     HaEndpoint endpoint = context.getBean(HaEndpoint.class);
                     assertThat(endpoint.report().standby().state()).isEqualTo(StandbyStatus.StandbyState.STANDBY);
 
-                    context.getBean(MasterDuties.class).onPromoted(1);
+                    promote(context);
 
                     Desk desk = context.getBean(Desk.class);
                     assertThat(desk.plain()).isEqualTo(2);
                     assertThatExceptionOfType(NoMasterException.class).isThrownBy(desk::price);
                     assertThat(MADE).hasValue(1);
                     assertThat(endpoint.reportSection("standby"))
-                            .isEqualTo(context.getBean(ColdStandby.class).status());
+                            .isEqualTo(context.getBean(MasterComponents.class).standbyStatus());
                     assertThat(endpoint.report().standby().started()).isEqualTo(1);
                     assertThat(context.getBean(HaHealth.class).report().details())
                             .extractingByKey("standby")
-                            .hasToString(
-                                    context.getBean(ColdStandby.class).status().toString());
+                            .hasToString(context.getBean(MasterComponents.class)
+                                    .standbyStatus()
+                                    .toString());
                 });
     }
 
@@ -164,7 +172,7 @@ class HaStandbyAutoConfigurationTest {
                 .run(context -> {
                     assertThat(MADE).hasValue(1);
                     assertThat(context.getBean(Desk.class).plain()).isEqualTo(2);
-                    assertThat(context).doesNotHaveBean(ColdStandby.class).doesNotHaveBean(MasterDuties.class);
+                    assertThat(context).doesNotHaveBean(ColdStandby.class);
                     assertThat(context.getBean(HaEndpoint.class).report().standby())
                             .isNull();
                 });
@@ -184,8 +192,8 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void whereNothingIsMarkedAPromotionHasNothingToDo() {
         cold.run(context -> {
-            context.getBean(MasterDuties.class).onPromoted(1);
-            assertThat(context.getBean(ColdStandby.class).status())
+            promote(context);
+            assertThat(context.getBean(MasterComponents.class).standbyStatus())
                     .matches(status -> status.state() == StandbyStatus.StandbyState.ACTIVE && status.total() == 0);
         });
     }
@@ -214,10 +222,12 @@ class HaStandbyAutoConfigurationTest {
 
     @Test
     void aPromotionFailsWhereTasksAreHiddenBehindADeclaredInterface() {
-        cold.withUserConfiguration(WithHiddenTasks.class).run(context -> assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> context.getBean(MasterDuties.class).onPromoted(1))
-                .withMessageContaining("'plain'")
-                .withMessageContaining("@Bean method return"));
+        cold.withUserConfiguration(WithHiddenTasks.class)
+                .run(context -> assertThatExceptionOfType(CompletionException.class)
+                        .isThrownBy(() -> promote(context))
+                        .withCauseInstanceOf(HaException.class)
+                        .withMessageContaining("'plain'")
+                        .withMessageContaining("@Bean method return"));
     }
 
     // ---- web
@@ -239,7 +249,7 @@ class HaStandbyAutoConfigurationTest {
                     .build();
             web.perform(get("/price")).andExpect(status().isServiceUnavailable());
 
-            context.getBean(MasterDuties.class).onPromoted(1);
+            promote(context);
 
             web.perform(get("/price"))
                     .andExpect(status().isOk())

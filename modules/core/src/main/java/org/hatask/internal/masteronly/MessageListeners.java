@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.util.ArrayList;
 import java.util.Collection;
@@ -56,7 +56,7 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
             "org.springframework.amqp.rabbit.listener.RabbitListenerEndpointRegistry");
 
     private final AbstractBeanFactory beans;
-    private final MarkedBeans markedBeans;
+    private final ComponentPostProcessor components;
 
     /** The names under which the marked beans are injected. A name is added before its bean is initialized. */
     private final Set<String> marked = ConcurrentHashMap.newKeySet();
@@ -66,9 +66,9 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     /** The withheld endpoints, by the object in which a scanner has found them. Guarded by the monitor of this object. */
     private final Map<Object, List<ListenerPart.Endpoint>> endpoints = new IdentityHashMap<>();
 
-    public MessageListeners(AbstractBeanFactory beans, MarkedBeans markedBeans) {
+    public MessageListeners(AbstractBeanFactory beans, ComponentPostProcessor components) {
         this.beans = beans;
-        this.markedBeans = markedBeans;
+        this.components = components;
     }
 
     @Override
@@ -79,9 +79,9 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         String target = ScopedProxyUtils.getTargetBeanName(name);
-        if (markedBeans.annotation(bean, name) != null
-                || beans.containsLocalBean(target) && markedBeans.annotation(target) != null) {
-            marked.add(MarkedBeans.publicName(name));
+        if (components.annotation(bean, name) != null
+                || beans.containsLocalBean(target) && components.annotation(target) != null) {
+            marked.add(ComponentPostProcessor.publicName(name));
             filterScanners();
         }
         return bean;
@@ -132,9 +132,9 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
         }
     }
 
-    private static Set<Object> union(@Nullable Object ofRegistry, Collection<?> ofMarkedBeans) {
+    private static Set<Object> union(@Nullable Object ofRegistry, Collection<?> ofComponents) {
         Set<Object> all = new LinkedHashSet<>(ofRegistry instanceof Collection<?> some ? some : List.of());
-        all.addAll(ofMarkedBeans);
+        all.addAll(ofComponents);
         return all;
     }
 
@@ -188,13 +188,13 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
 
         @Override
         public @Nullable Object postProcessAfterInitialization(Object bean, String name) {
-            if (!marked.contains(MarkedBeans.publicName(name))) {
+            if (!marked.contains(ComponentPostProcessor.publicName(name))) {
                 return scanner.postProcessAfterInitialization(bean, name);
             }
             if (bean instanceof FactoryBean<?> proxyFactory) {
                 scanDeclaredType(name, proxyFactory.getObjectType());
-            } else if (!(bean instanceof ScopedObject) && !isScanned(MarkedBeans.publicName(name), bean)) {
-                scan(MarkedBeans.publicName(name), bean);
+            } else if (!(bean instanceof ScopedObject) && !isScanned(ComponentPostProcessor.publicName(name), bean)) {
+                scan(ComponentPostProcessor.publicName(name), bean);
             }
             return bean;
         }

@@ -1,4 +1,4 @@
-package org.hatask.internal.standby;
+package org.hatask.internal.masteronly;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param state the current state
  * @param since when this state was entered, by this node's clock
  * @param started the number of beans that are created and, if they have a lifecycle, started
- * @param total the number of beans that a promotion starts, which excludes lazy beans
+ * @param total the number of beans that a promotion starts
  * @param bean the bean that is being created, started or stopped, or null
  * @param problem why the last promotion failed, or null if no promotion has failed since the last successful one
  */
@@ -34,17 +34,5 @@ public record StandbyStatus(
         STOPPING,
         /** The beans do not exist, because the last promotion failed and was rolled back. */
         FAILED
-    }
-
-    StandbyStatus withState(StandbyState next, Instant now) {
-        return new StandbyStatus(next, now, started, total, null, problem);
-    }
-
-    StandbyStatus withProgress(int nowStarted, @Nullable String nowBean) {
-        return new StandbyStatus(state, since, nowStarted, total, nowBean, problem);
-    }
-
-    StandbyStatus withProblem(@Nullable String newProblem) {
-        return new StandbyStatus(state, since, started, total, bean, newProblem);
     }
 }

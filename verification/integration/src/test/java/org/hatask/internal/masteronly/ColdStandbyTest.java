@@ -1,4 +1,4 @@
-package org.hatask.internal.standby;
+package org.hatask.internal.masteronly;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -8,16 +8,17 @@ import static org.awaitility.Awaitility.await;
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
 import java.net.URI;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaException;
 import org.hatask.MasterOnly;
 import org.hatask.StandbyException;
@@ -26,12 +27,9 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.component.ComponentHost;
-import org.hatask.internal.component.ComponentScanner;
-import org.hatask.internal.component.MarkedBeans;
-import org.hatask.internal.component.MasterComponents;
 import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.internal.standby.StandbyStatus.StandbyState;
+import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
+import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -75,6 +73,8 @@ class ColdStandbyTest {
     /** The recorded events, in order. */
     private static final List<String> LOG = new CopyOnWriteArrayList<>();
 
+    private static final AtomicLong SKIPPED_NANOS = new AtomicLong();
+
     private static AnnotationConfigApplicationContext context;
 
     @BeforeEach
@@ -95,18 +95,18 @@ class ColdStandbyTest {
     static class Standby {
 
         @Bean
-        static MasterOnlyBeans masterOnlyBeans() {
-            return new MasterOnlyBeans();
+        static ColdStandby coldStandby(ConfigurableListableBeanFactory beans) {
+            return new ColdStandby(beans);
         }
 
         @Bean
-        static MarkedBeans markedBeans(ConfigurableListableBeanFactory beans) {
-            return new MarkedBeans(beans);
+        static ComponentPostProcessor processor(ConfigurableListableBeanFactory beans) {
+            return new ComponentPostProcessor(beans);
         }
 
         @Bean
         MasterComponents components(
-                ConfigurableApplicationContext application, MarkedBeans marked, MasterOnlyBeans deferred) {
+                ConfigurableApplicationContext application, ComponentPostProcessor marked, ColdStandby cold) {
             Node self = new Node("n1", "a", URI.create("http://n1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
             Mastership inEveryEpoch = new Mastership() {
                 @Override
@@ -120,42 +120,46 @@ class ColdStandbyTest {
                 }
             };
             return new MasterComponents(
-                    new ComponentScanner(
-                            application.getBeanFactory(), marked, () -> new TaskRegistry(List.of()), null, true),
+                    new ComponentScanner(application.getBeanFactory(), marked, () -> new TaskRegistry(List.of()), null),
                     new ComponentHost(
                             application,
                             marked,
-                            deferred::instance,
+                            cold,
                             new ClusterState(self, Runnable::run),
                             () -> inEveryEpoch,
                             Duration.ofSeconds(10),
                             Duration.ofMinutes(2),
-                            System::nanoTime));
+                            () -> System.nanoTime() + SKIPPED_NANOS.get()));
         }
 
         @Bean
         SmartInitializingSingleton scan(MasterComponents components) {
             return components::scan;
         }
-
-        @Bean
-        ColdStandby coldStandby(
-                ConfigurableApplicationContext application, MasterOnlyBeans marked, MasterComponents components) {
-            return new ColdStandby(
-                    application, marked, components, Duration.ofSeconds(10), Clock.systemUTC(), System::nanoTime);
-        }
     }
 
-    private static ColdStandby start(Class<?>... classes) {
+    private static MasterComponents start(Class<?>... classes) {
         return start(new AnnotationConfigApplicationContext(), classes);
     }
 
-    private static ColdStandby start(AnnotationConfigApplicationContext application, Class<?>... classes) {
+    private static MasterComponents start(AnnotationConfigApplicationContext application, Class<?>... classes) {
         context = application;
         context.register(Standby.class);
         context.register(classes);
         context.refresh();
-        return context.getBean(ColdStandby.class);
+        return context.getBean(MasterComponents.class);
+    }
+
+    private static void promote(MasterComponents standby, long epoch) {
+        try {
+            standby.onGained(Partition.CLUSTER, epoch).join();
+        } catch (CompletionException e) {
+            throw (HaException) e.getCause();
+        }
+    }
+
+    private static void demote(MasterComponents standby) {
+        standby.onLost(Partition.CLUSTER).join();
     }
 
     // Registered in reverse dependency order: the desk depends on the feed, and the feed on the book.
@@ -310,11 +314,11 @@ class ColdStandbyTest {
 
     @Test
     void onStandbyNoMarkedBeanIsCreatedAndCallsFail() {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
 
         assertThat(LOG).isEmpty();
-        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
-        assertThat(standby.status().total()).isEqualTo(3);
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.STANDBY);
+        assertThat(standby.standbyStatus().total()).isEqualTo(3);
         assertThatExceptionOfType(StandbyException.class)
                 .isThrownBy(context.getBean(Shop.class)::trade)
                 .withMessageContaining("'desk'")
@@ -325,9 +329,9 @@ class ColdStandbyTest {
 
     @Test
     void aPromotionCreatesBeansInDependencyOrderAndStartsThemByPhase() throws Exception {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
 
-        standby.onPromoted(1);
+        promote(standby, 1);
 
         assertThat(LOG)
                 .containsExactly(
@@ -338,7 +342,7 @@ class ColdStandbyTest {
                         "desk complete",
                         "start book",
                         "start feed");
-        assertThat(standby.status()).satisfies(status -> {
+        assertThat(standby.standbyStatus()).satisfies(status -> {
             assertThat(status.state()).isEqualTo(StandbyState.ACTIVE);
             assertThat(status.started()).isEqualTo(3);
             assertThat(status.bean()).isNull();
@@ -348,39 +352,39 @@ class ColdStandbyTest {
 
     @Test
     void aDemotionStopsBeansByDescendingPhaseAndDestroysThemInReverseOrder() throws Exception {
-        ColdStandby standby = start(TRADING);
-        standby.onPromoted(1);
+        MasterComponents standby = start(TRADING);
+        promote(standby, 1);
         LOG.clear();
 
-        standby.onDemoted(1);
+        demote(standby);
 
         assertThat(LOG).containsExactly("stop feed", "stop book", "shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
-        assertThat(standby.status().started()).isZero();
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.STANDBY);
+        assertThat(standby.standbyStatus().started()).isZero();
         assertThat(catchThrowable(context.getBean(Shop.class)::trade)).isInstanceOf(StandbyException.class);
     }
 
     @Test
     void whereABeanFailsEverythingIsUndoneAndTheNextPromotionWorks() throws Exception {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
         Feed.failsToStart = true;
 
         assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> standby.onPromoted(1))
+                .isThrownBy(() -> promote(standby, 1))
                 .withMessageContaining("'feed'")
                 .withMessageContaining("no line to the exchange");
 
         assertThat(LOG).endsWith("start feed", "stop book", "shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
-        assertThat(standby.status().problem()).contains("'feed'", "no line to the exchange");
-        assertThat(standby.status().started()).isZero();
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.FAILED);
+        assertThat(standby.standbyStatus().problem()).contains("'feed'", "no line to the exchange");
+        assertThat(standby.standbyStatus().started()).isZero();
         assertThat(catchThrowable(context.getBean(Shop.class)::trade)).isInstanceOf(StandbyException.class);
 
         Feed.failsToStart = false;
-        standby.onPromoted(2);
+        promote(standby, 2);
 
-        assertThat(standby.status().state()).isEqualTo(StandbyState.ACTIVE);
-        assertThat(standby.status().problem()).isNull();
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.ACTIVE);
+        assertThat(standby.standbyStatus().problem()).isNull();
         assertThat(context.getBean(Shop.class).trade()).isEqualTo("traded at 42");
     }
 
@@ -396,48 +400,47 @@ class ColdStandbyTest {
 
     @Test
     void notEvenAMissingClassLeavesHalfOfThemRunning() {
-        ColdStandby standby = start(Broken.class, Desk.class, Feed.class, Book.class, Shop.class);
+        MasterComponents standby = start(Broken.class, Desk.class, Feed.class, Book.class, Shop.class);
 
         assertThatExceptionOfType(HaException.class)
-                .isThrownBy(() -> standby.onPromoted(1))
+                .isThrownBy(() -> promote(standby, 1))
                 .withMessageContaining("'broken'")
                 .withMessageContaining("com/example/Missing");
 
         assertThat(LOG).endsWith("shut desk", "destroy feed", "destroy book");
-        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.FAILED);
     }
 
     @Test
     void whereTheWholeApplicationIsLazyAPromotionStartsTheMarkedBeansAllTheSame() throws Exception {
         AnnotationConfigApplicationContext lazy = new AnnotationConfigApplicationContext();
         lazy.addBeanFactoryPostProcessor(new LazyInitializationBeanFactoryPostProcessor());
-        ColdStandby standby = start(lazy, TRADING);
+        MasterComponents standby = start(lazy, TRADING);
 
-        standby.onPromoted(1);
+        promote(standby, 1);
 
-        assertThat(standby.status().started()).isEqualTo(3);
+        assertThat(standby.standbyStatus().started()).isEqualTo(3);
         assertThat(LOG).contains("start book", "start feed", "open desk over 42");
     }
 
     @Test
-    void repeatedPromotionsAndDemotionsAreHarmless() throws Exception {
-        ColdStandby standby = start(TRADING);
+    void repeatedDemotionsAreHarmless() throws Exception {
+        MasterComponents standby = start(TRADING);
 
-        standby.onDemoted(1);
-        assertThat(standby.status().state()).isEqualTo(StandbyState.STANDBY);
-        standby.onPromoted(1);
-        standby.onPromoted(1);
+        demote(standby);
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.STANDBY);
+        promote(standby, 1);
         assertThat(LOG).containsOnlyOnce("new desk");
-        standby.onDemoted(1);
-        standby.onDemoted(1);
+        demote(standby);
+        demote(standby);
 
         assertThat(LOG).containsOnlyOnce("shut desk");
     }
 
     @Test
     void shutdownStopsTheMarkedBeansInOrder() throws Exception {
-        ColdStandby standby = start(TRADING);
-        standby.onPromoted(1);
+        MasterComponents standby = start(TRADING);
+        promote(standby, 1);
         LOG.clear();
 
         context.close();
@@ -447,32 +450,25 @@ class ColdStandbyTest {
 
     @Test
     void shutdownAbortsAPromotionInProgress() throws Exception {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
         Book.constructing = new CountDownLatch(1);
-        CompletableFuture<Throwable> promotion =
-                CompletableFuture.supplyAsync(() -> catchThrowable(() -> standby.onPromoted(1)));
+        CompletableFuture<Void> promotion = standby.onGained(Partition.CLUSTER, 1);
         await().until(() -> LOG.contains("new book"));
-        assertThat(standby.status().state()).isEqualTo(StandbyState.STARTING);
-        assertThat(standby.status().bean()).isEqualTo("book");
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.STARTING);
+        assertThat(standby.standbyStatus().bean()).isEqualTo("book");
 
         context.close();
 
-        assertThat(promotion.join()).hasMessageContaining("the application is stopping");
-        assertThat(standby.status().state()).isEqualTo(StandbyState.FAILED);
+        assertThat(promotion).isCancelled();
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.STANDBY);
         assertThat(LOG).doesNotContain("start book", "open desk over 42");
     }
 
     @Test
     void duringAPromotionOtherThreadsCannotCallBeansThatAreNotYetCreated() throws Exception {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
         Book.constructing = new CountDownLatch(1);
-        CompletableFuture<Void> promotion = CompletableFuture.runAsync(() -> {
-            try {
-                standby.onPromoted(1);
-            } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-            }
-        });
+        CompletableFuture<Void> promotion = standby.onGained(Partition.CLUSTER, 1);
         await().until(() -> LOG.contains("new book"));
 
         assertThatExceptionOfType(StandbyException.class)
@@ -486,7 +482,7 @@ class ColdStandbyTest {
 
     @Test
     void theLifeCycleOfTheContextLeavesThemAlone() throws Exception {
-        ColdStandby standby = start(TRADING);
+        MasterComponents standby = start(TRADING);
         Feed feed = context.getBean(Feed.class);
         AtomicInteger called = new AtomicInteger();
 
@@ -501,7 +497,7 @@ class ColdStandbyTest {
         context.start();
         assertThat(LOG).isEmpty();
 
-        standby.onPromoted(1);
+        promote(standby, 1);
         assertThat(feed.isRunning()).isTrue();
         assertThat(context.getBean(Book.class).getPhase()).isEqualTo(7);
         assertThat(LOG).containsOnlyOnce("start feed");
@@ -519,15 +515,15 @@ class ColdStandbyTest {
 
     @Test
     void aLibraryBeanCanBeMarkedOnItsBeanMethod() throws Exception {
-        ColdStandby standby = start(Pool.class);
+        MasterComponents standby = start(Pool.class);
         ThreadPoolTaskExecutor pool = context.getBean(ThreadPoolTaskExecutor.class);
         assertThat(catchThrowable(() -> pool.execute(() -> {}))).isInstanceOf(StandbyException.class);
 
-        standby.onPromoted(1);
+        promote(standby, 1);
 
         assertThat(pool.submit(() -> 7).get()).isEqualTo(7);
         ThreadPoolExecutor threads = pool.getThreadPoolExecutor();
-        standby.onDemoted(1);
+        demote(standby);
         assertThat(threads.isShutdown()).isTrue();
     }
 
@@ -567,27 +563,61 @@ class ColdStandbyTest {
 
     @Test
     void aDependencyCycleBrokenByLazyAlsoWorksInTheNextPromotion() throws Exception {
-        ColdStandby standby = start(Chicken.class, Egg.class);
+        MasterComponents standby = start(Chicken.class, Egg.class);
         for (int epoch = 1; epoch <= 2; epoch++) {
-            standby.onPromoted(epoch);
+            promote(standby, epoch);
             assertThat(context.getBean(Chicken.class).first()).isEqualTo("egg of chicken");
-            standby.onDemoted(epoch);
+            demote(standby);
         }
     }
 
     @Test
     void theOrderIsTheSameInEveryPromotion() throws Exception {
-        ColdStandby standby = start(TRADING);
-        standby.onPromoted(1);
+        MasterComponents standby = start(TRADING);
+        promote(standby, 1);
         List<String> first = List.copyOf(LOG);
-        standby.onDemoted(1);
+        demote(standby);
         LOG.clear();
 
-        standby.onPromoted(2);
+        promote(standby, 2);
 
         assertThat(LOG)
                 .containsSubsequence("new book", "new feed", "open desk over 42", "desk complete", "start book")
                 .containsExactlyInAnyOrderElementsOf(first);
+    }
+
+    @MasterOnly
+    @Component("archive")
+    static class Archive {
+
+        private final CountDownLatch flushed = new CountDownLatch(1);
+
+        void finishFlush() {
+            flushed.countDown();
+        }
+
+        @PreDestroy
+        void flush() throws InterruptedException {
+            LOG.add("flush");
+            flushed.await();
+        }
+    }
+
+    @Test
+    void aBlockedDestroyMethodDelaysTheHandOverAndIsReportedAsStuck() {
+        MasterComponents standby = start(Archive.class);
+        promote(standby, 1);
+
+        CompletableFuture<Boolean> handOver =
+                standby.handOver(Partition.CLUSTER, () -> CompletableFuture.completedFuture(true));
+        await().until(() -> LOG.contains("flush"));
+        SKIPPED_NANOS.addAndGet(Duration.ofMinutes(1).toNanos());
+
+        assertThat(standby.statuses()).extracting(ComponentStatus::state).containsExactly(ComponentState.STUCK);
+        assertThat(handOver).isNotDone();
+        context.getBean(Archive.class).finishFlush();
+        handOver.join();
+        assertThat(standby.statuses()).extracting(ComponentStatus::state).containsExactly(ComponentState.STANDBY);
     }
 
     // ---- scheduling
@@ -637,17 +667,17 @@ class ColdStandbyTest {
     @ParameterizedTest
     @ValueSource(classes = {Object.class, Advice.class})
     void schedulesStartWhenAllBeansAreReadyAndStopAtDemotion(Class<?> advice) throws Exception {
-        ColdStandby standby = start(advice, Ticker.class, Feed.class, Book.class, Scheduling.class);
+        MasterComponents standby = start(advice, Ticker.class, Feed.class, Book.class, Scheduling.class);
         ThreadPoolTaskScheduler scheduler = context.getBean(ThreadPoolTaskScheduler.class);
         assertThat(scheduler.getScheduledThreadPoolExecutor().getQueue()).isEmpty();
 
         for (int epoch = 1; epoch <= 2; epoch++) {
             LOG.clear();
-            standby.onPromoted(epoch);
+            promote(standby, epoch);
             await().until(() -> context.getBean(Ticker.class).ticks() > 3);
             assertThat(LOG).containsSubsequence("start feed", "first tick");
 
-            standby.onDemoted(epoch);
+            demote(standby);
             await().until(() -> scheduler.getActiveCount() == 0
                     && scheduler.getScheduledThreadPoolExecutor().getQueue().stream()
                             .allMatch(task -> ((Future<?>) task).isCancelled()));
@@ -657,9 +687,9 @@ class ColdStandbyTest {
     @Test
     void whereAPromotionFailsNothingScheduledHasRun() {
         Feed.failsToStart = true;
-        ColdStandby standby = start(Ticker.class, Feed.class, Book.class, Scheduling.class);
+        MasterComponents standby = start(Ticker.class, Feed.class, Book.class, Scheduling.class);
 
-        assertThat(catchThrowable(() -> standby.onPromoted(1))).isInstanceOf(HaException.class);
+        assertThat(catchThrowable(() -> promote(standby, 1))).isInstanceOf(HaException.class);
 
         assertThat(context.getBean(ThreadPoolTaskScheduler.class)
                         .getScheduledThreadPoolExecutor()
@@ -697,15 +727,15 @@ class ColdStandbyTest {
 
     @Test
     void listenersReceiveNoEventsOnStandbyAndEachEventOnceOnThePrimary() throws Exception {
-        ColdStandby standby = start(Ear.class, OldEar.class);
+        MasterComponents standby = start(Ear.class, OldEar.class);
         context.publishEvent("one");
         assertThat(LOG).isEmpty();
 
-        standby.onPromoted(1);
+        promote(standby, 1);
         context.publishEvent("two");
         assertThat(LOG).containsExactlyInAnyOrder("new ear", "heard two", "old ear heard two");
 
-        standby.onDemoted(1);
+        demote(standby);
         context.publishEvent("three");
         assertThat(LOG).doesNotContain("heard three", "old ear heard three");
     }
@@ -803,14 +833,14 @@ class ColdStandbyTest {
     record Injected(Quotes quotes, Quotes special, List<Quotes> all, Rate rate, List<Ranked> ranked) {}
 
     @Test
-    void qualifiersPrimaryOrderLazyAndDependsOnSurvive() throws Exception {
-        ColdStandby standby = start(Injection.class);
+    void qualifiersPrimaryOrderAndDependsOnSurviveAndLazyBeansAreCreated() throws Exception {
+        MasterComponents standby = start(Injection.class);
         Injected injected = context.getBean(Injected.class);
         assertThat(LOG).isEmpty();
 
-        standby.onPromoted(1);
+        promote(standby, 1);
 
-        assertThat(LOG).containsSubsequence("new needed", "new second").doesNotContain("new third");
+        assertThat(LOG).containsSubsequence("new needed", "new second", "new third");
         assertThat(LOG).containsOnlyOnce("new first").contains("rate over first");
         assertThat(injected.quotes().name()).isEqualTo("first");
         assertThat(injected.quotes()).isEqualTo(context.getBean("first")).isNotEqualTo(injected.special());
@@ -818,15 +848,15 @@ class ColdStandbyTest {
         assertThat(injected.rate().name()).isEqualTo("fixed");
         assertThat(context.getBean("alias")).isSameAs(injected.rate());
         assertThat(injected.ranked().get(0).getOrder()).isEqualTo(3);
-        assertThat(standby.status().started())
-                .isEqualTo(standby.status().total())
-                .isEqualTo(5);
+        assertThat(standby.standbyStatus().started())
+                .isEqualTo(standby.standbyStatus().total())
+                .isEqualTo(6);
 
         assertThat(injected.special().name()).isEqualTo("third");
         assertThat(LOG).containsOnlyOnce("new third");
         assertThat(injected.all()).extracting(Quotes::name).containsExactly("first", "second", "third");
 
-        standby.onDemoted(1);
+        demote(standby);
         assertThat(context.getBeanFactory().getBeansOfType(Quotes.class).values())
                 .as("looking up all beans of a type succeeds on standby")
                 .allSatisfy(quotes -> assertThat(AopUtils.isCglibProxy(quotes)).isTrue());
@@ -834,33 +864,26 @@ class ColdStandbyTest {
 
     @Test
     void aPromotionBeforeTheApplicationIsCompleteWaitsForIt() throws Exception {
-        ColdStandby standby = start(EarlyPromotion.class, Desk.class, Feed.class, Book.class, Shop.class);
+        MasterComponents standby = start(EarlyPromotion.class, Desk.class, Feed.class, Book.class, Shop.class);
 
         assertThat(context.getBean(EarlyPromotion.class).result.join()).isEqualTo("refreshed");
-        assertThat(standby.status().state()).isEqualTo(StandbyState.ACTIVE);
+        assertThat(standby.standbyStatus().state()).isEqualTo(StandbyState.ACTIVE);
     }
 
     @Component
     static class EarlyPromotion implements SmartLifecycle {
 
-        private final ObjectProvider<ColdStandby> standby;
+        private final ObjectProvider<MasterComponents> standby;
         private volatile CompletableFuture<String> result = new CompletableFuture<>();
         private volatile String atRefresh = "";
 
-        EarlyPromotion(ObjectProvider<ColdStandby> standby) {
+        EarlyPromotion(ObjectProvider<MasterComponents> standby) {
             this.standby = standby;
         }
 
         @Override
         public void start() {
-            result = CompletableFuture.supplyAsync(() -> {
-                try {
-                    standby.getObject().onPromoted(1);
-                } catch (InterruptedException e) {
-                    throw new IllegalStateException(e);
-                }
-                return atRefresh;
-            });
+            result = standby.getObject().onGained(Partition.CLUSTER, 1).thenApply(done -> atRefresh);
         }
 
         @EventListener

@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.Ordered;
 
 /**
- * Runs the {@code @MasterOnly} beans (components) of this node in every topology, with one {@link ComponentRunner} for
+ * Runs the {@code @MasterOnly} beans (components) of this node in every topology, with one {@link MastershipRunner} for
  * each mastership that the node holds. Thread-safe; the methods that the election calls do not block. The monitor
  * guards the replacement of a runner.
  */
@@ -38,7 +39,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     private final ComponentHost host;
 
     /** The latest runner of each mastership, which may have stopped. */
-    private final Map<Partition, ComponentRunner> runners = new ConcurrentHashMap<>();
+    private final Map<Partition, MastershipRunner> runners = new ConcurrentHashMap<>();
 
     private final Map<Partition, Long> noRebalanceUntil = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> refreshed = new CompletableFuture<>();
@@ -60,8 +61,8 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
         components = scanner.scan().stream()
                 .map(definition -> new Component(definition, host))
                 .toList();
-        if (!components.isEmpty() && !scanner.deferred()) {
-            host.marked().hideLifecycles(groups().keySet());
+        if (!components.isEmpty()) {
+            host.processor().hideLifecycles(groups().keySet());
         }
     }
 
@@ -78,6 +79,12 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     /** Returns the state of every component on this node, in the order of the bean definitions. */
     public List<ComponentStatus> statuses() {
         return components.stream().map(Component::status).toList();
+    }
+
+    /** Returns the state of the cold standby, or null if this node has none. */
+    public @Nullable StandbyStatus standbyStatus() {
+        ColdStandby cold = host.coldStandby();
+        return cold == null ? null : cold.status(statuses());
     }
 
     List<Component> components() {
@@ -101,53 +108,45 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
         return false;
     }
 
-    /** Starts the components of a mastership that this node has gained. */
-    public synchronized void onGained(Partition partition, long epoch) {
-        if (componentsOf(partition).findAny().isPresent()) {
-            CompletableFuture<Void> previous = stop(partition);
-            newRunner(partition, epoch).launch(partition, previous, refreshed);
-        }
-    }
-
     /**
-     * Starts all components on the current thread, for the promotion of a cold standby. The caller must call
-     * {@link #stop(Partition)} later, also after an exception.
+     * Starts the components of a mastership that this node has gained.
      *
-     * @throws org.hatask.HaException if a component fails to start
+     * @return completes when this node may act as master, which is at once except on a cold standby. Fails if the promotion was rolled back
      */
-    public void startOrFail(long epoch) {
-        ComponentRunner runner = newRunner(Partition.CLUSTER, epoch);
-        CompletableFuture<Void> succeeded = new CompletableFuture<>();
-        try {
-            runner.startDue(true);
-            succeeded.complete(null);
-        } finally {
-            runner.launch(Partition.CLUSTER, DONE, succeeded);
+    public synchronized CompletableFuture<Void> onGained(Partition partition, long epoch) {
+        if (componentsOf(partition).findAny().isEmpty()) {
+            return enterWithoutRunner(StandbyState.ACTIVE);
         }
-    }
-
-    private ComponentRunner newRunner(Partition partition, long epoch) {
         Set<String> taskBeans = scanner.tasks().get().all().stream()
                 .filter(task -> task.role() == Role.MASTER && task.group().equals(partition.group()))
                 .map(TaskDefinition::beanName)
                 .collect(Collectors.toSet());
-        ComponentRunner runner = new ComponentRunner(componentsOf(partition).toList(), taskBeans, epoch, host);
-        runners.put(partition, runner);
-        return runner;
+        MastershipRunner runner = new MastershipRunner(componentsOf(partition).toList(), taskBeans, epoch, host);
+        MastershipRunner previous = runners.put(partition, runner);
+        runner.launch(partition, previous == null ? DONE : previous.stop(deadline()), refreshed);
+        return runner.promoted;
     }
 
-    /** Stops the components of a mastership at once. */
-    public synchronized void onLost(Partition partition) {
-        ComponentRunner runner = runners.get(partition);
-        if (runner != null) {
-            runner.abort();
+    /**
+     * Stops the components of a mastership at once.
+     *
+     * @return completes when this node counts as demoted, which is at once except on a cold standby
+     */
+    public synchronized CompletableFuture<Void> onLost(Partition partition) {
+        MastershipRunner runner = runners.get(partition);
+        if (runner == null) {
+            return enterWithoutRunner(StandbyState.STANDBY);
         }
+        CompletableFuture<Void> stopped = runner.abort();
+        return host.coldStandby() == null ? DONE : stopped;
     }
 
-    /** Stops the components of a mastership without a drain. The future completes when they have stopped. */
-    public CompletableFuture<Void> stop(Partition partition) {
-        ComponentRunner runner = runners.get(partition);
-        return runner == null ? DONE : runner.stop(deadline());
+    private CompletableFuture<Void> enterWithoutRunner(StandbyState state) {
+        ColdStandby cold = host.coldStandby();
+        if (cold != null) {
+            cold.enter(state);
+        }
+        return DONE;
     }
 
     /**
@@ -156,7 +155,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
      * @return completes with the result of the drain, when the components have stopped
      */
     public CompletableFuture<Boolean> handOver(Partition partition, Supplier<CompletableFuture<Boolean>> drain) {
-        ComponentRunner runner = runners.get(partition);
+        MastershipRunner runner = runners.get(partition);
         if (runner == null) {
             return drain.get();
         }
@@ -169,7 +168,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
 
     /** Acts like {@link #handOver}, but starts the components again if the drain gives up, because this node then stays master. */
     public CompletableFuture<Boolean> rebalance(Partition partition, Supplier<CompletableFuture<Boolean>> drain) {
-        ComponentRunner runner = runners.get(partition);
+        MastershipRunner runner = runners.get(partition);
         return handOver(partition, drain).whenComplete((drained, error) -> {
             synchronized (this) {
                 if (runner != null && !runner.isAborted() && !Boolean.TRUE.equals(drained)) {
@@ -191,22 +190,20 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     }
 
     /** Describes the root cause of a failure for the status. */
-    public static String describe(Throwable error) {
+    static String describe(Throwable error) {
         Throwable cause = NestedExceptionUtils.getMostSpecificCause(error);
         return cause.getClass().getSimpleName() + (cause.getMessage() == null ? "" : ": " + cause.getMessage());
     }
 
-    /** Returns when running invocations are interrupted. The other half of the timeout remains for the tasks and for stop(). */
+    /** Returns when running invocations are interrupted. */
     private long deadline() {
         Long shutdown = shutdownDeadline;
-        return shutdown != null
-                ? shutdown
-                : host.nanoTime().getAsLong() + host.timeout().toNanos() / 2;
+        return shutdown != null ? shutdown : host.stopDeadline();
     }
 
     /** Returns whether this node runs, starts or stops the components of a mastership. */
     boolean isActive(Partition partition) {
-        ComponentRunner runner = runners.get(partition);
+        MastershipRunner runner = runners.get(partition);
         return runner != null && !runner.stopped.isDone();
     }
 

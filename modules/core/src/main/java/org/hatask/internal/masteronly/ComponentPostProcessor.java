@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -21,6 +21,7 @@ import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanFactory;
@@ -39,18 +40,23 @@ import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the beans with {@link MasterOnly} (the <em>marked</em> beans), and keeps Spring from running their lifecycle
+ * Finds the beans with {@link MasterOnly}, and keeps Spring from running their lifecycle
  * methods, scheduled methods and event listeners. Thread-safe.
  */
-public final class MarkedBeans implements BeanPostProcessor {
+public final class ComponentPostProcessor implements BeanFactoryPostProcessor, BeanPostProcessor {
 
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, MasterOnly> created = new ConcurrentHashMap<>();
     private final Map<String, AtomicReference<@Nullable ComponentRun>> runs = new ConcurrentHashMap<>();
     private final DeferredSchedules schedules = new DeferredSchedules(created::containsKey);
 
-    public MarkedBeans(ConfigurableListableBeanFactory beans) {
+    public ComponentPostProcessor(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+    }
+
+    @Override
+    public void postProcessBeanFactory(ConfigurableListableBeanFactory factory) {
+        ScheduledMethodProcessor.install(factory);
     }
 
     DeferredSchedules schedules() {

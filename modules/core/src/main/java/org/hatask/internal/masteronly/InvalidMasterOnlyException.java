@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import org.hatask.HaException;
 

@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
-import org.hatask.internal.component.ComponentStatus.ComponentState;
+import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ import org.springframework.context.Phased;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Starts, checks and stops one {@code @MasterOnly} bean. The thread of the current {@link ComponentRunner} owns the
+ * Starts, checks and stops one {@code @MasterOnly} bean. The thread of the current {@link MastershipRunner} owns the
  * state. Other threads only read the volatile fields, use the {@link ComponentRun}, and call {@link #setStopping}.
  */
 final class Component {
@@ -50,7 +50,7 @@ final class Component {
     private final AtomicReference<@Nullable ComponentRun> run;
     private final List<Lifecycle> parts = new ArrayList<>();
 
-    /** The instance of the current run. Null while a lazy bean of cold standby does not exist. */
+    /** The instance of the current run. */
     private @Nullable Object bean;
 
     /** The bean, if the current run has started its lifecycle. */
@@ -78,7 +78,7 @@ final class Component {
     Component(ComponentDefinition definition, ComponentHost host) {
         this.definition = definition;
         this.host = host;
-        this.run = host.marked().runOf(definition.name());
+        this.run = host.processor().runOf(definition.name());
         this.status = new ComponentStatus(
                 definition.name(), definition.group(), ComponentState.STANDBY, 0, Instant.now(), null);
     }
@@ -128,7 +128,7 @@ final class Component {
 
     int phase() {
         try {
-            return host.instances().apply(definition.name()) instanceof Phased phased ? phased.getPhase() : 0;
+            return host.instance(definition.name()) instanceof Phased phased ? phased.getPhase() : 0;
         } catch (RuntimeException | LinkageError e) {
             return 0; // The creation of a lazy bean has failed. The start reports the failure.
         }
@@ -143,30 +143,27 @@ final class Component {
         status = new ComponentStatus(definition.name(), definition.group(), state, epoch, Instant.now(), problem);
     }
 
-    /** Returns whether the component must be started: for the first time, after a backoff, or because a lazy bean now exists. */
+    /** Returns whether the component must be started: for the first time, or after a backoff. */
     boolean isDue(long epoch) {
         return switch (status.state()) {
             case STANDBY -> true;
             case FAILED ->
                 hasPassed(retryAtNanos, Duration.ZERO)
                         && host.mastership().get().isHeld(definition.partition(), epoch);
-            case RUNNING -> bean == null && host.instances().apply(definition.name()) != null;
-            case STARTING, STOPPING, STUCK -> false;
+            case STARTING, RUNNING, STOPPING, STUCK -> false;
         };
     }
 
     /** Creates the next run. */
     void prepare(long epoch) {
         enter(ComponentState.STARTING, epoch, status.problem());
-        bean = host.instances().apply(definition.name());
-        if (run.get() == null) {
-            run.set(new ComponentRun(
-                    definition,
-                    epoch,
-                    ++runs,
-                    host.cluster().view().self().id(),
-                    host.mastership().get()));
-        }
+        run.set(new ComponentRun(
+                definition,
+                epoch,
+                ++runs,
+                host.cluster().view().self().id(),
+                host.mastership().get()));
+        bean = host.instance(definition.name());
     }
 
     /** Starts the bean's lifecycle, and then admits events. */
@@ -186,22 +183,20 @@ final class Component {
 
     /** Starts the parts and the scheduled methods. */
     void activate() {
-        Object instance = bean;
-        if (instance != null) {
-            Objects.requireNonNull(run.get()).run(() -> {
-                host.context()
-                        .getBeanProvider(ComponentParts.class)
-                        .orderedStream()
-                        .forEach(finder -> parts.addAll(finder.find(definition.name(), instance)));
-                parts.forEach(Lifecycle::start);
-                host.marked().schedules().start(definition.name(), instance);
-            });
-            log.info(
-                    "Started the @MasterOnly bean '{}' as master of {} in epoch {}",
-                    definition.name(),
-                    definition.partition(),
-                    status.epoch());
-        }
+        Object instance = Objects.requireNonNull(bean);
+        Objects.requireNonNull(run.get()).run(() -> {
+            host.context()
+                    .getBeanProvider(ComponentParts.class)
+                    .orderedStream()
+                    .forEach(finder -> parts.addAll(finder.find(definition.name(), instance)));
+            parts.forEach(Lifecycle::start);
+            host.processor().schedules().start(definition.name(), instance);
+        });
+        log.info(
+                "Started the @MasterOnly bean '{}' as master of {} in epoch {}",
+                definition.name(),
+                definition.partition(),
+                status.epoch());
     }
 
     /** Throws if the bean or a part has stopped by itself. */
@@ -277,7 +272,7 @@ final class Component {
                 Timeouts.completeAfter(current.close(), null, limit.toNanos()).thenRun(current::interrupt);
         Object instance = bean;
         if (instance != null) {
-            guarded(current, () -> host.marked().schedules().cancel(definition.name(), instance));
+            guarded(current, () -> host.processor().schedules().cancel(definition.name(), instance));
         }
         while (!parts.isEmpty()) {
             guarded(current, parts.remove(parts.size() - 1)::stop);

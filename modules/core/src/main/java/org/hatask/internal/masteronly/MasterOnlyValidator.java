@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -26,7 +26,7 @@ import org.springframework.util.ReflectionUtils;
 /**
  * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. Types of optional libraries are referenced by name.
  */
-public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
+record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
 
     private static final String REMOVE_ANNOTATION_REMEDY =
             "Remove @MasterOnly from this bean, and mark the beans that contain the business logic instead.";
@@ -75,7 +75,7 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
      * @param type the declared type of the bean, or null if the type cannot be determined
      * @throws InvalidMasterOnlyException if the bean does not support {@code @MasterOnly}
      */
-    public void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
+    void check(String name, @Nullable Class<?> type, BeanDefinition definition) {
         if (type == null) {
             throw invalid(
                     name,
@@ -116,8 +116,8 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
     }
 
     private static void checkEventListeners(String name, Class<?> type) {
-        for (Method method :
-                ReflectionUtils.getUniqueDeclaredMethods(type, candidate -> MarkedBeans.isListener(candidate, type))) {
+        for (Method method : ReflectionUtils.getUniqueDeclaredMethods(
+                type, candidate -> ComponentPostProcessor.isListener(candidate, type))) {
             if (Modifier.isPrivate(method.getModifiers())
                     || Modifier.isFinal(method.getModifiers())
                     || Modifier.isFinal(type.getModifiers())
@@ -188,7 +188,7 @@ public record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
     }
 
     /** Returns the exception for an invalid declaration. */
-    public static InvalidMasterOnlyException invalid(String name, @Nullable Class<?> type, String why, String remedy) {
+    static InvalidMasterOnlyException invalid(String name, @Nullable Class<?> type, String why, String remedy) {
         return new InvalidMasterOnlyException(
                 "Bean '" + name + "'" + (type == null ? "" : " of " + type.getName())
                         + " is marked with @MasterOnly but " + why + ".",

@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,30 +23,35 @@ import org.springframework.context.Lifecycle;
  * Reads and validates the declarations of the {@code @MasterOnly} beans, after the singletons have been created.
  *
  * @param partitions the configured partition counts by group, or null if the topology has no groups
- * @param deferred whether cold standby has moved the beans behind proxies, and has validated their types
  */
 public record ComponentScanner(
         ConfigurableListableBeanFactory beans,
-        MarkedBeans marked,
+        ComponentPostProcessor processor,
         Supplier<TaskRegistry> tasks,
-        @Nullable Map<String, Integer> partitions,
-        boolean deferred) {
+        @Nullable Map<String, Integer> partitions) {
+
+    /** Returns the names of all beans that are neither abstract nor the proxy of a scoped bean. */
+    static List<String> candidates(ConfigurableListableBeanFactory beans) {
+        return Arrays.stream(beans.getBeanDefinitionNames())
+                .filter(name -> !beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name)))
+                .filter(name -> !beans.getBeanDefinition(name).isAbstract())
+                .toList();
+    }
 
     /** @throws InvalidMasterOnlyException if a declaration is invalid */
     List<ComponentDefinition> scan() {
         List<ComponentDefinition> found = new ArrayList<>();
-        for (String name : beans.getBeanDefinitionNames()) {
-            boolean isProxy = beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name));
-            MasterOnly annotation =
-                    isProxy || beans.getBeanDefinition(name).isAbstract() ? null : marked.annotation(name);
+        for (String name : candidates(beans)) {
+            MasterOnly annotation = processor.annotation(name);
             if (annotation != null) {
                 Class<?> type = typeOf(name);
-                if (!deferred) {
+                // Cold standby has validated its beans before changing their scope.
+                if (!ColdStandby.SCOPE.equals(beans.getBeanDefinition(name).getScope())) {
                     new MasterOnlyValidator(beans)
-                            .check(MarkedBeans.publicName(name), type, beans.getMergedBeanDefinition(name));
+                            .check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
                 }
                 found.add(define(
-                        MarkedBeans.publicName(name),
+                        ComponentPostProcessor.publicName(name),
                         annotation,
                         type != null && Lifecycle.class.isAssignableFrom(type)));
             }

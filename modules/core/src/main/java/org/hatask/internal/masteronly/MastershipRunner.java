@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -9,19 +9,23 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.hatask.HaException;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 
 /**
  * Runs the components of one mastership for one period as master, on a thread of its own, so that a slow component
@@ -34,15 +38,20 @@ import org.slf4j.LoggerFactory;
  *   <li>After the drain, the remaining components stop.
  * </ol>
  *
- * <p>Other threads request these steps through futures. The monitor guards {@link #currentStep}.
+ * <p>With cold standby, the thread also creates and destroys the components, and gives up if one of them fails in the promotion.
+ *
+ * <p>Other threads request the stop through futures. The monitor guards {@link #currentStep}.
  */
-final class ComponentRunner {
+final class MastershipRunner {
 
-    private static final Logger log = LoggerFactory.getLogger(ComponentRunner.class);
+    private static final Logger log = LoggerFactory.getLogger(MastershipRunner.class);
 
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
     final long epoch;
+
+    /** Completes when this node may act as master. Fails after the rollback of a promotion. Only a cold standby has to wait. */
+    final CompletableFuture<Void> promoted = new CompletableFuture<>();
 
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
@@ -62,6 +71,7 @@ final class ComponentRunner {
 
     private final Set<Component> startOrder = new LinkedHashSet<>();
     private @Nullable RunningStep currentStep;
+    private @Nullable HaException promotionFailure;
 
     /** A start or a check of a component, which a stop or the start timeout interrupts. */
     private record RunningStep(Component component, Thread thread) {
@@ -74,7 +84,7 @@ final class ComponentRunner {
     }
 
     /** @param taskBeans the names of the beans with {@code MASTER} tasks of this mastership */
-    ComponentRunner(List<Component> components, Set<String> taskBeans, long epoch, ComponentHost host) {
+    MastershipRunner(List<Component> components, Set<String> taskBeans, long epoch, ComponentHost host) {
         this.components = components;
         this.taskBeans = taskBeans;
         this.epoch = epoch;
@@ -88,34 +98,93 @@ final class ComponentRunner {
      * @param ready completes when the application has started its other beans
      */
     void launch(Partition partition, CompletableFuture<?> previous, CompletableFuture<?> ready) {
+        ColdStandby cold = host.coldStandby();
+        if (cold == null) {
+            promoted.complete(null);
+        }
         Thread thread =
                 EngineThreads.create("ha-component-" + (partition.isCluster() ? "cluster" : partition.group()), () -> {
-                    try {
-                        previous.join();
-                        CompletableFuture.anyOf(ready, stopRequested).join();
-                        while (!stopRequested.isDone()) {
-                            startDue(false);
-                            components.forEach(component -> component.attempted.complete(null));
-                            pause();
-                            startOrder.forEach(component -> attempt(component, component::check, false));
-                            startOrder.forEach(Component::finishFailure);
-                        }
-                    } finally {
-                        stopAll();
-                    }
+                    previous.join();
+                    CompletableFuture.anyOf(ready, stopRequested).join();
+                    run(cold);
                 });
         thread.setContextClassLoader(host.context().getClassLoader());
         thread.start();
         stopRequested.thenRun(() -> LockSupport.unpark(thread));
     }
 
-    /**
-     * Starts the components that are due: first their lifecycles, and then their parts and schedules.
-     *
-     * @param strict whether the first failure throws a {@link HaException} instead of planning a restart
-     */
-    void startDue(boolean strict) {
-        if (startOrder.isEmpty()) {
+    private void run(@Nullable ColdStandby cold) {
+        try {
+            if (cold != null && !stopRequested.isDone()) {
+                promote(cold);
+            }
+            while (!stopRequested.isDone()) {
+                startDue();
+                components.forEach(component -> component.attempted.complete(null));
+                pause();
+                startOrder.forEach(component -> attempt(component, component::check));
+                startOrder.forEach(Component::finishFailure);
+            }
+        } finally {
+            if (cold == null) {
+                stopAll();
+            } else {
+                cold.enter(StandbyState.STOPPING);
+                stopAll();
+                destroyAll(cold);
+            }
+            if (!promoted.isDone()) {
+                promoted.completeExceptionally(
+                        promotionFailure != null
+                                ? promotionFailure
+                                : new CancellationException("The mastership has ended"));
+            }
+            stopped.complete(null);
+        }
+    }
+
+    /** Creates and starts all components. A failure requests the stop, which skips the remaining steps. */
+    private void promote(ColdStandby cold) {
+        log.info("Promotion to primary in epoch {}: starting {} @MasterOnly beans", epoch, components.size());
+        cold.enter(StandbyState.STARTING);
+        components.forEach(component -> attempt(component, () -> host.instance(component.definition.name())));
+        for (Component component : created(cold)) {
+            if (cold.existing(component.definition.name()) instanceof SmartInitializingSingleton bean) {
+                attempt(component, bean::afterSingletonsInstantiated);
+            }
+        }
+        startDue();
+        if (!stopRequested.isDone()) {
+            cold.enter(StandbyState.ACTIVE);
+            promoted.complete(null);
+        }
+    }
+
+    private List<Component> created(ColdStandby cold) {
+        return cold.creationOrder().stream()
+                .flatMap(name -> components.stream()
+                        .filter(component -> component.definition.name().equals(name)))
+                .toList();
+    }
+
+    private void destroyAll(ColdStandby cold) {
+        List<Component> newestFirst = new ArrayList<>(created(cold));
+        Collections.reverse(newestFirst);
+        for (Component component : newestFirst) {
+            component.setStopping(true);
+            cold.destroy(component.definition.name());
+            component.setStopping(false);
+        }
+        if (promotionFailure == null) {
+            cold.enter(StandbyState.STANDBY);
+        } else {
+            cold.fail(promotionFailure.getMessage());
+        }
+    }
+
+    /** Starts the components that are due: first their lifecycles, and then their parts and schedules. */
+    private void startDue() {
+        if (startOrder.isEmpty() && !stopRequested.isDone()) {
             components.stream()
                     .sorted(Comparator.comparingInt(Component::phase))
                     .toList()
@@ -124,12 +193,12 @@ final class ComponentRunner {
         List<Component> running = new ArrayList<>();
         for (Component component : startOrder) {
             if (component.isDue(epoch)
-                    && attempt(component, () -> component.prepare(epoch), strict)
-                    && attempt(component, component::start, strict)) {
+                    && attempt(component, () -> component.prepare(epoch))
+                    && attempt(component, component::start)) {
                 running.add(component);
             }
         }
-        running.forEach(component -> attempt(component, component::activate, strict));
+        running.forEach(component -> attempt(component, component::activate));
     }
 
     /** Adds the component after its dependencies. As in Spring, a dependency takes precedence over the phase. */
@@ -148,14 +217,14 @@ final class ComponentRunner {
     private Set<String> dependentsOf(String name, Set<String> found) {
         if (found.add(name)) {
             for (String dependent : host.context().getBeanFactory().getDependentBeans(name)) {
-                dependentsOf(MarkedBeans.publicName(dependent), found);
+                dependentsOf(ComponentPostProcessor.publicName(dependent), found);
             }
         }
         return found;
     }
 
     /** Runs a step that a stop or the start timeout interrupts, and returns whether the step has succeeded. */
-    private boolean attempt(Component component, Runnable step, boolean strict) {
+    private boolean attempt(Component component, Runnable step) {
         RunningStep running = new RunningStep(component, Thread.currentThread());
         synchronized (this) {
             if (stopRequested.isDone()) {
@@ -165,7 +234,7 @@ final class ComponentRunner {
         }
         CompletableFuture<Boolean> overdue = new CompletableFuture<>();
         CompletableFuture<Throwable> timeout = overdue.thenApply(late -> late ? interruptOverdue(running) : null);
-        if (!strict) { // The promotion of a cold standby may take as long as the startup of an application.
+        if (promoted.isDone()) { // The promotion of a cold standby may take as long as the startup of an application.
             Timeouts.completeAfter(overdue, true, host.startTimeout().toNanos());
         }
         Throwable failure = null;
@@ -181,17 +250,23 @@ final class ComponentRunner {
             currentStep = null;
             component.setStopping(false);
         }
-        if (!strict) {
-            Thread.interrupted(); // An interrupt that was meant for a start must not shorten a stop.
-        }
-        if (failure != null && strict) {
-            throw new HaException(
-                    "Bean '" + component.definition.name() + "' failed to start: " + MasterComponents.describe(failure),
-                    failure);
-        } else if (failure != null && !stopRequested.isDone()) {
-            component.fail(failure, lost);
+        Thread.interrupted(); // An interrupt that was meant for a start must not shorten a stop.
+        if (failure != null && !stopRequested.isDone()) {
+            onFailure(component, failure);
         }
         return failure == null;
+    }
+
+    private void onFailure(Component component, Throwable failure) {
+        ColdStandby cold = host.coldStandby();
+        if (cold == null || promoted.isDone()) {
+            component.fail(failure, lost);
+        } else {
+            String bean = Objects.requireNonNullElse(cold.currentBean(), component.definition.name());
+            promotionFailure = new HaException(
+                    "Bean '" + bean + "' failed to start: " + MasterComponents.describe(failure), failure);
+            stop(host.stopDeadline());
+        }
     }
 
     /** Interrupts a step, and returns a failure with the stack trace of the blocked call. The step waits for the result. */
@@ -244,7 +319,6 @@ final class ComponentRunner {
         drained.join();
         stopEach(stopOrder, () -> true);
         components.forEach(Component::standBy);
-        stopped.complete(null);
     }
 
     /**

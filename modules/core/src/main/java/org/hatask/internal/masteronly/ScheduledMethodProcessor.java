@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
@@ -8,6 +8,10 @@ import org.hatask.internal.execute.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
@@ -22,6 +26,22 @@ public final class ScheduledMethodProcessor extends ScheduledAnnotationBeanPostP
 
     /** The suspending function that {@link #processScheduled} is registering on this thread. */
     private static final ThreadLocal<@Nullable Method> SUSPENDING = new ThreadLocal<>();
+
+    /** Replaces the definition of Spring's processor. The bean is found by type, because its name differs between Spring versions. */
+    static void install(ConfigurableListableBeanFactory beans) {
+        BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
+        for (String name : beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false)) {
+            BeanDefinition original = registry.getBeanDefinition(name);
+            if (original.getRole() == BeanDefinition.ROLE_INFRASTRUCTURE
+                    && !ScheduledMethodProcessor.class.getName().equals(original.getBeanClassName())) {
+                RootBeanDefinition replacement = new RootBeanDefinition(ScheduledMethodProcessor.class);
+                replacement.setRole(BeanDefinition.ROLE_INFRASTRUCTURE);
+                replacement.getPropertyValues().addPropertyValues(original.getPropertyValues());
+                registry.removeBeanDefinition(name);
+                registry.registerBeanDefinition(name, replacement);
+            }
+        }
+    }
 
     @Override
     protected void processScheduled(Scheduled scheduled, Method method, Object bean) {

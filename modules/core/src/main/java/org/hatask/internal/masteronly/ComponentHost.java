@@ -1,7 +1,7 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.time.Duration;
-import java.util.function.Function;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
@@ -12,17 +12,30 @@ import org.springframework.context.ConfigurableApplicationContext;
 /**
  * The services that components need from their node.
  *
- * @param instances returns the instance of a bean by name, or null for a lazy bean of cold standby that does not exist yet
+ * @param coldStandby null unless {@code ha.standby} is cold
  * @param mastership resolved lazily, because the election notifies the components
  * @param timeout how long a component may take to stop, or to start before the status reports the component
  * @param startTimeout after this time, a start or a check is interrupted and counts as a failure
  */
 public record ComponentHost(
         ConfigurableApplicationContext context,
-        MarkedBeans marked,
-        Function<String, @Nullable Object> instances,
+        ComponentPostProcessor processor,
+        @Nullable ColdStandby coldStandby,
         ClusterState cluster,
         Supplier<Mastership> mastership,
         Duration timeout,
         Duration startTimeout,
-        LongSupplier nanoTime) {}
+        LongSupplier nanoTime) {
+
+    /** Returns the instance of a component, and creates the instance if necessary. */
+    Object instance(String name) {
+        return coldStandby != null && coldStandby.contains(name)
+                ? Objects.requireNonNull(coldStandby.getOrCreate(name))
+                : context.getBean(name);
+    }
+
+    /** Returns when a stop that starts now interrupts the invocations. Half of the timeout remains for the tasks and for stop(). */
+    long stopDeadline() {
+        return nanoTime.getAsLong() + timeout.toNanos() / 2;
+    }
+}

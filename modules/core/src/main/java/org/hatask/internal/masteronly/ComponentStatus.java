@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;

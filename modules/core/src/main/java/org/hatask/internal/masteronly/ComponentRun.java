@@ -1,4 +1,4 @@
-package org.hatask.internal.component;
+package org.hatask.internal.masteronly;
 
 import java.lang.reflect.Method;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.springframework.util.ReflectionUtils;
  * <em>invocations</em>, which are the running calls of scheduled methods and event listeners. The monitor guards the
  * invocations.
  */
-public final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
+final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
 
     private enum RunPhase {
         STARTING,
@@ -64,7 +64,8 @@ public final class ComponentRun implements TaskContext, FenceFloors.FloorProvide
     }
 
     /** Calls a scheduled method or a listener with this context. Does nothing and returns null unless the run is open. */
-    public @Nullable Object invoke(Callable<@Nullable Object> invocation) {
+    @Nullable
+    Object invoke(Callable<@Nullable Object> invocation) {
         Thread thread = Thread.currentThread();
         synchronized (this) {
             if (phase != RunPhase.OPEN || !isHeld()) {
