@@ -66,7 +66,6 @@ final class BatchOperations {
     /** Returns a {@link BatchPage}. */
     @Nullable
     Object overview(@Nullable String state, @Nullable String after, @Nullable String limit) {
-        requireRunning(manager);
         int atMost = pageSize(limit, StoreRequests.DEFAULT_PAGE_SIZE);
         Set<BatchState> states = StoreRequests.states(BatchState.class, state);
         TaskQuery.Position position = position(after);
@@ -82,7 +81,6 @@ final class BatchOperations {
     /** Returns a {@link BatchDetail}, or null if the batch does not exist. */
     @Nullable
     Object detail(String id, @Nullable String after) {
-        requireRunning(manager);
         TaskQuery.Position position = position(after);
         return read(manager, List.of("batch", id, String.valueOf(position)), () -> manager.batches()
                 .find(id)

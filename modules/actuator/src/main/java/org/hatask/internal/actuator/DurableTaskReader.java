@@ -80,7 +80,6 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
     /** Returns a {@link DurableOverview}. */
     @Nullable
     Object overview(FilterParameters parameters, @Nullable String id, @Nullable String limit) {
-        requireRunning(manager);
         if (id != null && (id.isBlank() || !parameters.isEmpty())) {
             throw invalid("'id' must not be empty, and cannot be combined with other filters.");
         }
@@ -112,7 +111,6 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
     /** Returns a {@link DurableTaskDetail}, or null if the task does not exist. */
     @Nullable
     Object detail(String id) {
-        requireRunning(manager);
         return read(manager, List.of("detail", id), () -> manager.find(id)
                 .map(task -> DurableTaskDetail.of(task, manager))
                 .orElse(null));
@@ -121,7 +119,6 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
     /** Returns an {@link ErrorReport}. */
     @Nullable
     Object errors(FilterParameters parameters) {
-        requireRunning(manager);
         TaskFilter filter = parameters.toFilter(FilterParameters.FAILED, null);
         TaskQuery.Position after = parameters.position();
         return read(
@@ -162,7 +159,6 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
     /** Returns the {@link ActivityHistory} of one task name, or of all names. */
     @Nullable
     Object activity(@Nullable String task) {
-        requireRunning(manager);
         return read(
                 manager,
                 Arrays.asList("activity", task),

@@ -2,10 +2,7 @@ package org.hatask.internal.actuator;
 
 import static org.hatask.internal.actuator.StoreRequests.respond;
 
-import java.util.Arrays;
-import java.util.Locale;
 import java.util.Map;
-import java.util.stream.Collectors;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
@@ -19,6 +16,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.util.ObjectUtils;
 
 /**
  * The actuator endpoint {@code /actuator/ha}, which reports masters, members and tasks, and accepts operator commands.
@@ -150,31 +148,22 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String group,
             @org.springframework.lang.Nullable Long epoch,
             @org.springframework.lang.Nullable String why) {
-        OperatorAction.CommandKind kind = kind(action);
-        if (kind == null || node == null || node.isBlank()) {
-            Map<String, String> problem = Map.of(
-                    "message",
-                    kind == null
-                            ? "'action' must be one of " + kinds() + "."
-                            : "'node' must be the id of the node to " + action + ".");
-            return new WebEndpointResponse<>(problem, 400);
+        OperatorAction.CommandKind kind;
+        try {
+            kind = ObjectUtils.caseInsensitiveValueOf(OperatorAction.CommandKind.values(), String.valueOf(action));
+        } catch (IllegalArgumentException e) {
+            return badRequest("'action' must be one of promote, demote, drain, resume, dismiss.");
+        }
+        if (node == null || node.isBlank()) {
+            return badRequest("'node' must be the id of the node to " + action + ".");
         }
         CommandHandler.Command command = new CommandHandler.Command(kind, node.strip(), epoch, nameOf(caller), why);
         OperatorAction result = (group == null ? commandHandler.submit(command) : groups.submit(command, group)).join();
         return new WebEndpointResponse<>(result, status(result));
     }
 
-    private static OperatorAction.@Nullable CommandKind kind(@Nullable String action) {
-        return Arrays.stream(OperatorAction.CommandKind.values())
-                .filter(kind -> kind.name().equalsIgnoreCase(action))
-                .findFirst()
-                .orElse(null);
-    }
-
-    private static String kinds() {
-        return Arrays.stream(OperatorAction.CommandKind.values())
-                .map(kind -> kind.name().toLowerCase(Locale.ROOT))
-                .collect(Collectors.joining(", "));
+    private static WebEndpointResponse<Object> badRequest(String message) {
+        return new WebEndpointResponse<>(Map.of("message", message), 400);
     }
 
     private static int status(OperatorAction action) {

@@ -1,6 +1,7 @@
 package org.hatask.internal.actuator;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,8 +12,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.Role;
+import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
+import org.hatask.internal.failure.SickTask;
+import org.hatask.internal.link.NodeReport.RunningTask;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +77,7 @@ public record HaReport(
         List<TaskReport> tasks,
         List<BlockedCallsInfo> blocked,
         FailureDetectionInfo failureDetection,
-        CoordinationInfo coordination,
+        CoordinationStatus coordination,
         List<MasterChangeInfo> history,
         @Nullable AppointmentInfo appointed,
         List<OperatorAction> actions,
@@ -370,7 +375,7 @@ public record HaReport(
             Role role,
             @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Integer> leads,
             String state,
-            @Nullable DrainInfo drained,
+            @Nullable DrainCommand drained,
             HealthInfo health,
             boolean masterEligible,
             boolean acceptsTasks,
@@ -381,8 +386,8 @@ public record HaReport(
             @Nullable CallTotals totals,
             @Nullable LoadInfo load,
             @Nullable Integer inFlight,
-            @Nullable RunningTaskInfo oldestTask,
-            @Nullable List<RunningTaskInfo> running,
+            @Nullable RunningTask oldestTask,
+            @Nullable List<RunningTask> running,
             @Nullable List<String> tasksNotHere) {}
 
     /**
@@ -401,24 +406,7 @@ public record HaReport(
      * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
      *     the nodes
      */
-    public record FailureDetectionInfo(boolean panic, List<SickTaskInfo> sickTasks) {}
-
-    /**
-     * A task that was overdue on several nodes.
-     *
-     * @param nodes the ids of those nodes
-     * @param since the time of the detection
-     */
-    public record SickTaskInfo(String task, List<String> nodes, Instant since) {}
-
-    /**
-     * The command that drained a node.
-     *
-     * @param at the time of the command, by the clock of the node that received the command
-     * @param by the operator's name
-     * @param why the operator's reason, or null
-     */
-    public record DrainInfo(Instant at, String by, @Nullable String why) {}
+    public record FailureDetectionInfo(boolean panic, List<SickTask> sickTasks) {}
 
     /**
      * The load of a node.
@@ -431,15 +419,6 @@ public record HaReport(
             @Nullable Double system,
             long heapUsed,
             @Nullable Long heapMax) {}
-
-    /**
-     * A task that is running on a node.
-     *
-     * @param task the task name
-     * @param taskId the id of the execution
-     * @param runningMillis the time since the node accepted the attempt
-     */
-    public record RunningTaskInfo(String task, String taskId, long runningMillis) {}
 
     /**
      * An event that this node has seen.
@@ -491,14 +470,7 @@ public record HaReport(
      * @param method the class and name of the annotated method
      * @param maxAttempts the maximum number of attempts per call
      * @param timeout the timeout of one attempt; null if a durable or scheduled task has none
-     * @param calls the finished calls of all members
-     * @param perSecond the recent rate of calls
-     * @param failures the calls that ended with an exception
-     * @param retries the attempts after the first attempt of each call
-     * @param p50Millis the median duration of recent calls
-     * @param p99Millis the 99th percentile of recent calls
-     * @param executed the successful executions
-     * @param usualMillis the median duration of recent successful executions; null before the first
+     * @param statistics the sum of all members, whose values the JSON contains directly
      * @param byNode the statistics of each member that has called or executed the task
      */
     public record TaskReport(
@@ -510,19 +482,21 @@ public record HaReport(
             String method,
             int maxAttempts,
             @Nullable Duration timeout,
-            long calls,
-            double perSecond,
-            long failures,
-            long retries,
-            @Nullable Double p50Millis,
-            @Nullable Double p99Millis,
-            long executed,
-            @Nullable Double usualMillis,
+            @JsonUnwrapped TaskOnNode statistics,
             Map<String, TaskOnNode> byNode) {}
 
     /**
      * The statistics of a {@link TaskReport} on one node since its start. Calls count on the calling node, executions
      * on the executing node.
+     *
+     * @param calls the finished calls
+     * @param perSecond the recent rate of calls
+     * @param failures the calls that ended with an exception
+     * @param retries the attempts after the first attempt of each call
+     * @param p50Millis the median duration of recent calls
+     * @param p99Millis the 99th percentile of recent calls
+     * @param executed the successful executions
+     * @param usualMillis the median duration of recent successful executions; null before the first
      */
     public record TaskOnNode(
             long calls,
@@ -550,21 +524,6 @@ public record HaReport(
      * @param reason why the oldest call is waiting
      */
     public record BlockedCallsInfo(String task, String node, int calls, long longestMillis, String reason) {}
-
-    /**
-     * The connection to the coordination store.
-     *
-     * @param since the time of the last change of state
-     * @param connectString the address of ZooKeeper or of the database
-     * @param sessionTimeout the negotiated session timeout
-     * @param problem a problem for the operator, or null
-     */
-    public record CoordinationInfo(
-            String state,
-            Instant since,
-            String connectString,
-            Duration sessionTimeout,
-            @Nullable String problem) {}
 
     /**
      * A change of the cluster's master.

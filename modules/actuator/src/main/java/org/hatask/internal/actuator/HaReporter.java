@@ -211,8 +211,8 @@ public final class HaReporter {
                 members.members(view, groups, statistics),
                 groups,
                 departed,
-                coordination(),
-                failureDetection(),
+                coordination.status(),
+                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks()),
                 standby.get(),
                 componentsByNode,
                 roles(task -> !task.isStored()),
@@ -317,16 +317,7 @@ public final class HaReporter {
                         since, former == null ? null : former.nodeId(), former == null ? null : former.epoch());
     }
 
-    private HaReport.FailureDetectionInfo failureDetection() {
-        return new HaReport.FailureDetectionInfo(
-                health.isPanic(),
-                health.sickTasks().stream()
-                        .map(task -> new HaReport.SickTaskInfo(task.task(), task.nodes(), task.since()))
-                        .toList());
-    }
-
     private HaReport.TaskReport task(ClusterView view, TaskDefinition task, Map<String, HaReport.TaskOnNode> byNode) {
-        HaReport.TaskOnNode statistics = ClusterStatistics.sum(byNode.values());
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
@@ -343,14 +334,7 @@ public final class HaReporter {
                         + task.method().getName(),
                 task.retry().maxAttempts(),
                 timeout(task),
-                statistics.calls(),
-                statistics.perSecond(),
-                statistics.failures(),
-                statistics.retries(),
-                statistics.p50Millis(),
-                statistics.p99Millis(),
-                statistics.executed(),
-                statistics.usualMillis(),
+                ClusterStatistics.sum(byNode.values()),
                 byNode);
     }
 
@@ -365,15 +349,5 @@ public final class HaReporter {
     private static @Nullable Duration timeout(TaskDefinition task) {
         Duration timeout = (task.isDurable() || task.scheduled() ? task.asRun() : task).timeout();
         return timeout.equals(TaskDefinition.NO_LIMIT) ? null : timeout;
-    }
-
-    private HaReport.CoordinationInfo coordination() {
-        Coordination.CoordinationStatus status = coordination.status();
-        return new HaReport.CoordinationInfo(
-                status.state().name(),
-                status.since(),
-                status.connectString(),
-                status.sessionTimeout(),
-                status.problem());
     }
 }

@@ -38,7 +38,6 @@ final class LimitOperations {
     /** Returns the declared limits, followed by the operators' values for limits that no member declares. */
     @Nullable
     Object overview() {
-        requireRunning(manager);
         return read(manager, "limits", () -> {
             List<LimitReport> limits = new ArrayList<>();
             if (!manager.limits().declared().isEmpty()) {

@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.failure.NodeCondition;
 import org.hatask.internal.failure.NodeHealth;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.NodeReport;
+import org.hatask.internal.link.NodeReport.RunningTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,7 +57,7 @@ final class MemberReporter {
             List<LinkInfo> links,
             ClusterStatistics statistics) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
-        List<HaReport.RunningTaskInfo> running = report == null ? null : running(report);
+        List<RunningTask> running = report == null ? null : running(report);
         return new HaReport.MemberInfo(
                 node.id(),
                 node.incarnation(),
@@ -67,7 +67,7 @@ final class MemberReporter {
                 view.isMaster(node) ? Role.MASTER : Role.WORKER,
                 partitionCountsByGroup,
                 node.state().name(),
-                drainInfo(view.commands().drained().get(node.id())),
+                view.commands().drained().get(node.id()),
                 health(node),
                 node.masterEligible(),
                 node.acceptsTasks(),
@@ -101,12 +101,10 @@ final class MemberReporter {
                 .orElse(null);
     }
 
-    private static List<HaReport.RunningTaskInfo> running(NodeReport report) {
+    private static List<RunningTask> running(NodeReport report) {
         return report.running().stream()
-                .sorted(Comparator.comparing(NodeReport.RunningTask::runningMillis)
-                        .reversed())
+                .sorted(Comparator.comparing(RunningTask::runningMillis).reversed())
                 .limit(MAX_RUNNING_TASKS)
-                .map(task -> new HaReport.RunningTaskInfo(task.task(), task.taskId(), task.runningMillis()))
                 .toList();
     }
 
@@ -117,10 +115,6 @@ final class MemberReporter {
                         report.load() < 0 ? null : report.load(),
                         report.heapUsed(),
                         report.heapMax() < 0 ? null : report.heapMax());
-    }
-
-    private static HaReport.@Nullable DrainInfo drainInfo(OperatorCommands.@Nullable DrainCommand drain) {
-        return drain == null ? null : new HaReport.DrainInfo(drain.at(), drain.by(), drain.why());
     }
 
     private HaReport.HealthInfo health(Node node) {

@@ -76,18 +76,10 @@ public final class OutageLog implements EngineLifecycle {
                 .collect(Collectors.joining(". "));
     }
 
-    private void checkGuarded() {
-        try {
-            check();
-        } catch (RuntimeException e) {
-            log.error("Could not evaluate the cluster status. Retrying at the next check", e);
-        }
-    }
-
     @Override
     public void start() {
         ScheduledExecutorService scheduler = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
-        scheduler.scheduleWithFixedDelay(this::checkGuarded, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
+        scheduler.scheduleWithFixedDelay(this::check, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
         timer = scheduler;
     }
 

@@ -12,15 +12,12 @@ import java.util.function.Predicate;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.internal.cluster.Assignment;
-import org.hatask.internal.cluster.Assignment.Leader;
-import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
-import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -114,15 +111,11 @@ public final class RecentEvents implements ClusterListener {
      */
     private void recordGroupTakeovers(Assignment before, Assignment after) {
         Map<String, Map<String, Integer>> takeovers = new TreeMap<>();
-        after.groups().forEach((group, states) -> {
-            for (int number = 0; number < states.size(); number++) {
-                Leader master = states.get(number).master();
-                PartitionState previous = before.state(new Partition(group, number));
-                if (master != null && !master.equals(previous.master()) && !master.equals(previous.next())) {
-                    takeovers
-                            .computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
-                            .merge(group, 1, Integer::sum);
-                }
+        after.newMastersSince(before).forEach((partition, master) -> {
+            if (!master.equals(before.state(partition).next())) {
+                takeovers
+                        .computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
+                        .merge(partition.group(), 1, Integer::sum);
             }
         });
         takeovers.forEach((node, groups) ->

@@ -79,7 +79,6 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
     /** Returns a {@link ScheduleList}. */
     @Nullable
     Object list(@Nullable String task, @Nullable String state, @Nullable String limit) {
-        requireRunning(manager);
         int atMost = pageSize(limit, TaskQuery.MAX);
         if (state != null && (task == null || !state.equalsIgnoreCase("failed"))) {
             throw invalid("'state' must be failed, and needs 'task'.");
@@ -123,7 +122,6 @@ record ScheduleOperations(TaskManager manager, DurableTaskCommands tasks) {
     /** Returns a {@link ScheduleDetail}, or null if the schedule does not exist. */
     @Nullable
     Object detail(String task, @Nullable String id) {
-        requireRunning(manager);
         return read(manager, Arrays.asList("schedule", task, id), () -> manager.schedules()
                 .view(task, id == null ? "" : id)
                 .map(view -> new ScheduleDetail(report(view), lastRun(view)))

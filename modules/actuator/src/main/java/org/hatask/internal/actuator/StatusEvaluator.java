@@ -18,8 +18,10 @@ import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.Subject;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.MissingLabels;
+import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.dispatch.MissingLinks;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.TaskFailures;
@@ -77,7 +79,7 @@ final class StatusEvaluator {
             List<HaReport.MemberInfo> members,
             List<HaReport.GroupInfo> groups,
             List<HaReport.DepartureInfo> departed,
-            HaReport.CoordinationInfo coordination,
+            CoordinationStatus coordination,
             HaReport.FailureDetectionInfo failureDetection,
             @Nullable StandbyStatus standby,
             Map<String, List<NodeStatistics.ComponentOnNode>> components,
@@ -531,7 +533,7 @@ final class StatusEvaluator {
     // ---- Other concerns
 
     private boolean isConnected() {
-        return input.coordination().state().equals(Coordination.Connectivity.CONNECTED.name());
+        return input.coordination().state() == Coordination.Connectivity.CONNECTED;
     }
 
     private boolean isDatabase() {
@@ -551,7 +553,7 @@ final class StatusEvaluator {
     }
 
     private void checkCoordination() {
-        HaReport.CoordinationInfo coordination = input.coordination();
+        CoordinationStatus coordination = input.coordination();
         if (!isConnected()) {
             warn(
                     Runbook.COORDINATION_LOST,
@@ -576,7 +578,7 @@ final class StatusEvaluator {
     }
 
     private void checkMember(HaReport.MemberInfo node) {
-        HaReport.DrainInfo drained = node.drained();
+        DrainCommand drained = node.drained();
         if (drained != null) {
             String why = drained.why() == null ? "" : ": " + drained.why();
             inform(node.id(), "was drained by " + drained.by() + why, drained.at());

@@ -72,6 +72,7 @@ final class StoreRequests {
      * may share the result.
      */
     static @Nullable Object read(TaskManager manager, Object requestKey, Supplier<? extends @Nullable Object> query) {
+        requireRunning(manager);
         return manager.operatorReads()
                 .run(requestKey, () -> Optional.<Object>ofNullable(query.get()))
                 .orElse(null);

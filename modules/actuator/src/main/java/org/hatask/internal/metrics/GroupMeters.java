@@ -11,7 +11,6 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
@@ -49,22 +48,19 @@ public final class GroupMeters implements MeterBinder, ClusterListener {
 
     @Override
     public synchronized void viewChanged(ClusterView before, ClusterView after) {
-        after.assignment().groups().forEach((group, states) -> {
-            LongAdder changeCounter = changeCountersByGroup.computeIfAbsent(group, newGroup -> {
-                LongAdder counter = new LongAdder();
-                registries.forEach(registry -> bind(newGroup, counter, registry));
-                return counter;
-            });
-            changeCounter.add(IntStream.range(0, states.size())
-                    .filter(number ->
-                            isChange(before.assignment().state(new Partition(group, number)), states.get(number)))
-                    .count());
-        });
+        after.assignment().groups().keySet().forEach(this::changeCounter);
+        // As for the cluster's master, the first election does not count.
+        after.assignment().newMastersSince(before.assignment()).keySet().stream()
+                .filter(partition -> before.assignment().state(partition).epoch() != 0)
+                .forEach(partition -> changeCounter(partition.group()).increment());
     }
 
-    /** Returns whether the master has changed. As for the cluster's master, the first election does not count. */
-    private static boolean isChange(PartitionState before, PartitionState after) {
-        return before.epoch() != 0 && after.master() != null && !after.master().equals(before.master());
+    private LongAdder changeCounter(String group) {
+        return changeCountersByGroup.computeIfAbsent(group, any -> {
+            LongAdder counter = new LongAdder();
+            registries.forEach(registry -> bind(group, counter, registry));
+            return counter;
+        });
     }
 
     private void bind(String group, LongAdder changeCounter, MeterRegistry registry) {

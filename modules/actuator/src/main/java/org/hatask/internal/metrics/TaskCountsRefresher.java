@@ -3,12 +3,10 @@ package org.hatask.internal.metrics;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,11 +32,9 @@ final class TaskCountsRefresher<T> {
     private final Duration refreshInterval;
     private final Executor executor;
     private final LongSupplier nanoTime;
-    private final long createdNanos;
 
     private @Nullable T counts;
     private long countedAtNanos;
-    private boolean everRequested;
     private long requestedNanos;
     private boolean refreshing;
     private boolean lastRefreshSucceeded = true;
@@ -55,7 +51,8 @@ final class TaskCountsRefresher<T> {
         this.refreshInterval = refreshInterval;
         this.executor = executor;
         this.nanoTime = nanoTime;
-        this.createdNanos = nanoTime.getAsLong();
+        this.countedAtNanos = nanoTime.getAsLong();
+        this.requestedNanos = countedAtNanos - refreshInterval.toNanos();
     }
 
     /** Returns the counts, or empty if there are none or they have expired. */
@@ -71,47 +68,32 @@ final class TaskCountsRefresher<T> {
     Duration age() {
         refreshIfStale();
         synchronized (this) {
-            return Duration.ofNanos(nanoTime.getAsLong() - (counts == null ? createdNanos : countedAtNanos));
+            return Duration.ofNanos(nanoTime.getAsLong() - countedAtNanos);
         }
     }
 
     private void refreshIfStale() {
-        CompletableFuture<Void> finished = new CompletableFuture<>();
+        CompletableFuture<Void> finished;
         boolean shouldWait;
         synchronized (this) {
             long now = nanoTime.getAsLong();
-            if (refreshing || everRequested && now - requestedNanos < refreshInterval.toNanos()) {
+            if (refreshing || now - requestedNanos < refreshInterval.toNanos()) {
                 return;
             }
-            everRequested = true;
             requestedNanos = now;
             refreshing = true;
             shouldWait = lastRefreshSucceeded;
         }
         try {
-            executor.execute(() -> {
-                refresh();
-                finished.complete(null);
-            });
+            finished = CompletableFuture.runAsync(this::refresh, executor);
         } catch (RuntimeException e) {
             // The executor rejects the query because the node is shutting down.
             finishRefresh(null);
             return;
         }
         if (shouldWait) {
-            await(finished);
-        }
-    }
-
-    private void await(CompletableFuture<Void> finished) {
-        try {
-            finished.get(MAX_WAIT.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (TimeoutException e) {
-            // The query continues, and a later scrape gets the result.
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException e) {
-            throw new IllegalStateException("The refresh never completes exceptionally", e);
+            // After the timeout the query continues, and a later scrape gets the result.
+            Timeouts.completeAfter(finished, null, MAX_WAIT.toNanos()).join();
         }
     }
 

@@ -9,6 +9,7 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.metrics.TaskMeters.TaskMeter;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,9 +41,10 @@ public final class TaskTimers implements TaskObserver {
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
         TaskMeters meters = meters(attempt.task());
         if (attempt.number() > 1) {
-            meters.recordReexecution();
+            meters.increment(TaskMeter.REEXECUTIONS);
         }
-        return (outcome, tookNanos) -> meters.recordExecution(outcome.kind(), origin, tookNanos);
+        return (outcome, tookNanos) ->
+                meters.record(TaskMeter.EXECUTIONS, tookNanos, outcome.kind().name(), origin.name());
     }
 
     private TaskMeters meters(TaskDefinition task) {
@@ -55,7 +57,7 @@ public final class TaskTimers implements TaskObserver {
 
         private final TaskMeters meters;
         private int lastAttemptNumber;
-        private TaskMeters.@Nullable RetryReason retryReason;
+        private @Nullable String retryReason;
 
         TimedCall(TaskMeters meters) {
             this.meters = meters;
@@ -68,20 +70,19 @@ public final class TaskTimers implements TaskObserver {
             if (attempt.number() > lastAttemptNumber) {
                 lastAttemptNumber = attempt.number();
                 if (retryReason != null) {
-                    meters.recordRetry(retryReason);
+                    meters.increment(TaskMeter.RETRIES, retryReason);
                 }
             }
             return (outcome, tookNanos) -> {
-                meters.recordAttempt(outcome.kind(), here, tookNanos);
+                meters.record(TaskMeter.ATTEMPTS, tookNanos, outcome.kind().name(), here ? "local" : "remote");
                 if (outcome instanceof Outcome.Refused refused) {
-                    meters.recordRefusal(refused.refusal());
+                    meters.increment(TaskMeter.REFUSALS, refused.refusal().name());
                 } else if (outcome instanceof Outcome.NotSent) {
-                    meters.recordRefusal(null);
+                    meters.increment(TaskMeter.REFUSALS, "not_sent");
                 } else if (outcome instanceof Outcome.Unknown unknown) {
-                    retryReason =
-                            unknown.timedOut() ? TaskMeters.RetryReason.TIMED_OUT : TaskMeters.RetryReason.UNKNOWN;
+                    retryReason = unknown.timedOut() ? "timed_out" : "unknown";
                 } else if (outcome instanceof Outcome.Failed) {
-                    retryReason = TaskMeters.RetryReason.FAILED;
+                    retryReason = "failed";
                 }
             };
         }
@@ -93,7 +94,7 @@ public final class TaskTimers implements TaskObserver {
 
         @Override
         public void finished(CallResult ending, @Nullable Throwable error, long tookNanos) {
-            meters.recordCall(ending, tookNanos);
+            meters.record(TaskMeter.CALLS, tookNanos, ending.name());
         }
     }
 }

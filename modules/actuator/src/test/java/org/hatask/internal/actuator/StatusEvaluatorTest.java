@@ -16,12 +16,16 @@ import org.hatask.Role;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
+import org.hatask.internal.cluster.Coordination.Connectivity;
+import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
+import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.UnrunnableTasks;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
+import org.hatask.internal.failure.SickTask;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
 
@@ -62,7 +66,8 @@ class StatusEvaluatorTest {
                         List.of(members),
                         groups,
                         departed,
-                        new HaReport.CoordinationInfo(connection, NOON, connectString, Duration.ofSeconds(6), null),
+                        new CoordinationStatus(
+                                Connectivity.valueOf(connection), NOON, connectString, Duration.ofSeconds(6), null),
                         failureDetection,
                         null,
                         components,
@@ -81,7 +86,7 @@ class StatusEvaluatorTest {
     }
 
     private HaReport.MemberInfo member(
-            String id, String incarnation, String state, HaReport.HealthInfo health, HaReport.DrainInfo drained) {
+            String id, String incarnation, String state, HaReport.HealthInfo health, DrainCommand drained) {
         return new HaReport.MemberInfo(
                 id,
                 incarnation,
@@ -194,7 +199,7 @@ class StatusEvaluatorTest {
     void aDrainedNodeIsNoFault() {
         HaReport.ClusterStatus status = evaluate(
                 member("n1", "a", "UP", HEALTHY),
-                member("n2", "b", "DRAINED", HEALTHY, new HaReport.DrainInfo(NOON, "olga", "new fans")),
+                member("n2", "b", "DRAINED", HEALTHY, new DrainCommand(NOON, "olga", "new fans")),
                 member("n3", "c", "DRAINING", HEALTHY));
 
         assertThat(status.level()).isEqualTo(StatusLevel.OK);
@@ -375,8 +380,8 @@ class StatusEvaluatorTest {
         departed = List.of(
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
-        failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of(new HaReport.SickTaskInfo("desk.price", List.of("n2", "n3"), NOON)));
+        failureDetection =
+                new HaReport.FailureDetectionInfo(true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)));
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 

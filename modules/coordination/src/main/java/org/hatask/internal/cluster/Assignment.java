@@ -1,14 +1,18 @@
 package org.hatask.internal.cluster;
 
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,31 +119,36 @@ public record Assignment(
 
     /** Returns all current masters and planned successors. */
     public Set<Leader> leaders() {
-        Set<Leader> leaders = new HashSet<>();
-        for (List<PartitionState> states : groups.values()) {
-            for (PartitionState state : states) {
-                if (state.master() != null) {
-                    leaders.add(state.master());
-                }
-                if (state.next() != null) {
-                    leaders.add(state.next());
-                }
-            }
-        }
-        return leaders;
+        return groups.values().stream()
+                .flatMap(List::stream)
+                .flatMap(state -> Stream.of(state.master(), state.next()))
+                .filter(Objects::nonNull)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the partitions of which the leader is master. */
     public List<Partition> partitionsOf(Leader leader) {
-        List<Partition> owned = new ArrayList<>();
-        groups.forEach((group, states) -> {
-            for (int number = 0; number < states.size(); number++) {
-                if (leader.equals(states.get(number).master())) {
-                    owned.add(new Partition(group, number));
-                }
+        return partitions()
+                .filter(partition -> leader.equals(state(partition).master()))
+                .toList();
+    }
+
+    /** Returns the masters that differ from those of the earlier assignment. */
+    public Map<Partition, Leader> newMastersSince(Assignment earlier) {
+        Map<Partition, Leader> masters = new HashMap<>();
+        partitions().forEach(partition -> {
+            Leader master = state(partition).master();
+            if (master != null && !master.equals(earlier.state(partition).master())) {
+                masters.put(partition, master);
             }
         });
-        return owned;
+        return masters;
+    }
+
+    private Stream<Partition> partitions() {
+        return groups.entrySet().stream()
+                .flatMap(group -> IntStream.range(0, group.getValue().size())
+                        .mapToObj(number -> new Partition(group.getKey(), number)));
     }
 
     /** Returns the next revision, with a new set of drained nodes. */

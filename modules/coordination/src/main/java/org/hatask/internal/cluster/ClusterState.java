@@ -40,7 +40,15 @@ public final class ClusterState {
         this.notifier = notifier;
         this.clock = clock;
         this.view = new ClusterView(
-                self, List.of(), null, null, clock.instant(), 0, OperatorCommands.NONE, new CompletableFuture<>());
+                self,
+                List.of(),
+                null,
+                null,
+                clock.instant(),
+                0,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
     }
 
     public ClusterView view() {
@@ -104,16 +112,7 @@ public final class ClusterState {
 
     /** Changes the description of this node atomically. */
     public void updateSelf(UnaryOperator<Node> change) {
-        replace(old -> new ClusterView(
-                applyDrain(change.apply(old.self()), old.commands()),
-                old.members(),
-                old.master(),
-                old.formerMaster(),
-                old.masterlessSince(),
-                old.lastEpoch(),
-                old.commands(),
-                old.assignment(),
-                new CompletableFuture<>()));
+        replace(old -> copy(old, change.apply(old.self()), old.members(), old.commands(), old.assignment()));
     }
 
     /** Replaces the members and the operator commands, and marks the drained members. */
@@ -122,16 +121,7 @@ public final class ClusterState {
                 .map(node -> applyDrain(node, commands))
                 .sorted(Comparator.comparing(Node::id))
                 .toList();
-        replace(old -> new ClusterView(
-                applyDrain(old.self(), commands),
-                sorted,
-                old.master(),
-                old.formerMaster(),
-                old.masterlessSince(),
-                old.lastEpoch(),
-                commands,
-                old.assignment(),
-                new CompletableFuture<>()));
+        replace(old -> copy(old, old.self(), sorted, commands, old.assignment()));
     }
 
     /** Marks the node as drained if an operator has drained the node. A node that is stopping keeps its own state. */
@@ -164,16 +154,22 @@ public final class ClusterState {
 
     /** Replaces the masters of the groups. */
     public void setAssignment(Assignment assignment) {
-        replace(old -> new ClusterView(
-                old.self(),
-                old.members(),
+        replace(old -> copy(old, old.self(), old.members(), old.commands(), assignment));
+    }
+
+    /** Returns a view with the same master. */
+    private static ClusterView copy(
+            ClusterView old, Node self, List<Node> members, OperatorCommands commands, Assignment assignment) {
+        return new ClusterView(
+                applyDrain(self, commands),
+                members,
                 old.master(),
                 old.formerMaster(),
                 old.masterlessSince(),
                 old.lastEpoch(),
-                old.commands(),
+                commands,
                 assignment,
-                new CompletableFuture<>()));
+                new CompletableFuture<>());
     }
 
     private void replace(UnaryOperator<ClusterView> change) {

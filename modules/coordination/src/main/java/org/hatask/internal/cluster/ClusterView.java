@@ -40,19 +40,6 @@ public record ClusterView(
         members = List.copyOf(members);
     }
 
-    /** Creates the view of a cluster without groups. */
-    public ClusterView(
-            Node self,
-            List<Node> members,
-            @Nullable Master master,
-            @Nullable Master formerMaster,
-            @Nullable Instant masterlessSince,
-            long lastEpoch,
-            OperatorCommands commands,
-            CompletableFuture<Void> changed) {
-        this(self, members, master, formerMaster, masterlessSince, lastEpoch, commands, Assignment.NONE, changed);
-    }
-
     /** Returns the member with the given id. */
     public Optional<Node> member(String id) {
         return members.stream().filter(node -> node.id().equals(id)).findFirst();

@@ -40,22 +40,13 @@ public record OperatorCommands(
     public static final Instant DISMISSED = Instant.EPOCH;
 
     /** The content before the first command. */
-    public static final OperatorCommands NONE = new OperatorCommands(null, Map.of(), List.of(), 0);
+    public static final OperatorCommands NONE = new OperatorCommands(null, Map.of(), List.of(), 0, Map.of());
 
     public OperatorCommands {
         drained = Map.copyOf(drained);
         actions = newest(actions);
         absentSince =
                 Map.copyOf(Objects.requireNonNullElse(absentSince, Map.of())); // A stored record may lack the field.
-    }
-
-    /** Creates commands that name no absent node. */
-    public OperatorCommands(
-            @Nullable Appointment appointment,
-            Map<String, DrainCommand> drained,
-            List<OperatorAction> actions,
-            int version) {
-        this(appointment, drained, actions, version, Map.of());
     }
 
     private static List<OperatorAction> newest(List<OperatorAction> all) {

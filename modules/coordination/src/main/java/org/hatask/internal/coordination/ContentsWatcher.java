@@ -64,9 +64,17 @@ public final class ContentsWatcher {
         }
     }
 
-    /** Implements the notification of {@link StoreSession#listChildren}. */
-    public void watchChildren(String parent, Runnable changed) {
-        childWatchers.computeIfAbsent(parent, any -> new LinkedHashSet<>()).add(changed);
+    /** Implements {@link StoreSession#listChildren}. */
+    public @Nullable List<String> listChildren(String parent, @Nullable Runnable changed) {
+        if (contents.get(parent) == null) {
+            return null;
+        }
+        if (changed != null) {
+            childWatchers.computeIfAbsent(parent, any -> new LinkedHashSet<>()).add(changed);
+        }
+        return contents.below(parent).stream()
+                .map(entry -> entry.path().substring(parent.length() + 1))
+                .toList();
     }
 
     /** Implements {@link StoreSession#watchDeletion}. */

@@ -1,6 +1,5 @@
 package org.hatask.internal.coordination;
 
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * write by another application. The nodes ignore or replace such records. Each revision of a record is logged once. The total rate is
  * limited too, because a foreign writer could flood the log. This object's lock guards the state.
  */
-public final class InvalidRecordLog {
+final class InvalidRecordLog {
 
     private static final Logger log = LoggerFactory.getLogger(InvalidRecordLog.class);
 
@@ -41,7 +40,7 @@ public final class InvalidRecordLog {
      * @param revision the revision of the record; the {@code mzxid} in ZooKeeper
      * @param problem the defect and its consequence, as a phrase that follows the path
      */
-    public synchronized void report(String path, long revision, String problem) {
+    synchronized void report(String path, long revision, String problem) {
         if (Objects.equals(loggedRevisions.get(path), revision)) {
             return;
         }
@@ -69,10 +68,5 @@ public final class InvalidRecordLog {
                     cluster,
                     OneLine.of(path));
         }
-    }
-
-    /** Drops the entries of records below {@code parent} that no longer exist. */
-    synchronized void retain(String parent, Collection<String> paths) {
-        loggedRevisions.keySet().removeIf(path -> path.startsWith(parent + "/") && !paths.contains(path));
     }
 }

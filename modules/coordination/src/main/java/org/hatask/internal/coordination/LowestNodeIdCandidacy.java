@@ -8,8 +8,6 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Elects the candidate with the lowest node id, unless an operator has promoted (appointed) a node. A candidate announces itself with an
@@ -18,7 +16,6 @@ import org.slf4j.LoggerFactory;
  */
 final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralRecord.RecordListener {
 
-    private static final Logger log = LoggerFactory.getLogger(LowestNodeIdCandidacy.class);
     private static final String PROBLEM_KEY = "election";
     private static final int BACKOFF_IN_SESSIONS = 2;
     private static final byte[] EMPTY = {};
@@ -196,8 +193,6 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         String text =
                 "This node cannot enter the election: " + record.path() + " could not be created (" + response.detail()
                         + "); check the permissions of the parent record. This node cannot become master until then";
-        if (store.problems().show(PROBLEM_KEY, text)) {
-            log.warn("[{}] {}", store.cluster(), text);
-        }
+        store.problems().warn(PROBLEM_KEY, text);
     }
 }

@@ -101,10 +101,6 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         return watch.history();
     }
 
-    boolean hasValidLease() {
-        return lease.isValid();
-    }
-
     // ---- commands
 
     void start() {
@@ -479,9 +475,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private void reportRefusal(String consequence, String detail) {
         String text = "This node " + consequence + ", because " + store.name() + " refuses to write below "
                 + store.paths().root() + " (" + detail + "): check the permissions and quotas of these records";
-        if (store.problems().show(PROBLEM_KEY, text)) {
-            log.warn("[{}] {}", store.cluster(), text);
-        }
+        store.problems().warn(PROBLEM_KEY, text);
     }
 
     private String nodeId() {

@@ -75,9 +75,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
         // Some loops are idle for days, so the thread may time out. The thread stays alive while a task is scheduled.
         executor.setKeepAliveTime(IDLE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS);
         executor.allowCoreThreadTimeOut(true);
-        executor.setRemoveOnCancelPolicy(true);
         executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-        executor.setContinueExistingPeriodicTasksAfterShutdownPolicy(false);
     }
 
     @Override

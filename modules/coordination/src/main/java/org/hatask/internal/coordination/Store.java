@@ -22,7 +22,9 @@ public interface Store {
     String name();
 
     /** Returns the cluster name, for the log. */
-    String cluster();
+    default String cluster() {
+        return paths().cluster();
+    }
 
     /** Returns the paths of the cluster's records. */
     StorePaths paths();
@@ -37,7 +39,9 @@ public interface Store {
      * Returns the delay after an acknowledged write before a second write can confirm the lease ({@link StoreSession#hasValidLease()});
      * zero if one write is enough.
      */
-    Duration confirmationDelay();
+    default Duration confirmationDelay() {
+        return Duration.ZERO;
+    }
 
     /** Returns the longest time between two polls for changes; zero if the store notifies its clients. Called on the loop. */
     default Duration pollInterval() {

@@ -61,11 +61,6 @@ public final class StoreElection implements MasterElection {
         return holder;
     }
 
-    /** Returns whether this node could act as master immediately after winning the election. */
-    public boolean hasValidLease() {
-        return holder.hasValidLease();
-    }
-
     @Override
     public void resign(String cause, Duration atMost) {
         CompletableFuture<Void> done = new CompletableFuture<>();

@@ -1,10 +1,8 @@
 package org.hatask.internal.coordination;
 
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -155,9 +153,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             String text =
                     store.name() + " refuses access below " + store.paths().root() + " (" + response.detail()
                             + "): check ha.zookeeper.auth against the ACLs of the existing znodes. This node keeps retrying";
-            if (store.problems().show(ACCESS_PROBLEM, text)) {
-                log.warn("[{}] {}", store.cluster(), text);
-            }
+            store.problems().warn(ACCESS_PROBLEM, text);
         } else if (response.isDone()) {
             store.problems().clear(ACCESS_PROBLEM);
         }
@@ -204,9 +200,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
                 + " waits and is not ready. If that process was killed, this node joins within "
                 + Durations.format(store.sessionTimeout())
                 + ". Otherwise set ha.node.id to a unique name, or stop the other node";
-        if (store.problems().show(ID_CONFLICT_PROBLEM, text)) {
-            log.warn("[{}] {}", store.cluster(), text);
-        }
+        store.problems().warn(ID_CONFLICT_PROBLEM, text);
         long since = conflictSinceNanos == null ? loop.nanoTime() : conflictSinceNanos;
         conflictSinceNanos = since;
         boolean holderIsAlive =
@@ -256,12 +250,9 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
             return;
         }
         Map<String, Node> members = new TreeMap<>();
-        Set<String> seen = new HashSet<>();
         for (StoreRecord entry : memberCache.all()) {
-            seen.add(entry.path());
             read(entry).ifPresent(node -> members.put(node.id(), node));
         }
-        store.problems().invalidRecords().retain(paths.members(), seen);
         Long end = graceEnd;
         if (end != null && !connectionInterrupted && loop.nanoTime() - end >= 0) {
             graceEnd = null;

@@ -5,25 +5,19 @@ import java.util.regex.Pattern;
 import org.hatask.internal.cluster.Assignment;
 
 /** The paths of a cluster's records in the coordination {@link Store}. The paths are absolute, so they are the same in external tools. */
-public final class StorePaths {
+public record StorePaths(String cluster) {
 
     /** The parent of the records of all clusters. */
     public static final String SHARED = "/ha";
 
     private static final Pattern CANDIDATE_NAME = Pattern.compile("[!-~&&[^/]]{3,500}");
 
-    private final String root;
-
-    public StorePaths(String cluster) {
-        this.root = SHARED + "/" + cluster;
-    }
-
     public String root() {
-        return root;
+        return SHARED + "/" + cluster;
     }
 
     public String members() {
-        return root + "/members";
+        return root() + "/members";
     }
 
     public String member(String nodeId) {
@@ -32,7 +26,7 @@ public final class StorePaths {
 
     /** Returns the parent of the candidate records, with which nodes enter the election. */
     public String election() {
-        return root + "/election";
+        return root() + "/election";
     }
 
     /** Returns whether the path is valid for a candidate record. */
@@ -43,51 +37,51 @@ public final class StorePaths {
     }
 
     public String master() {
-        return root + "/master";
+        return root() + "/master";
     }
 
     /** Returns the record whose version is the current epoch. */
     public String epoch() {
-        return root + "/epoch";
+        return root() + "/epoch";
     }
 
     /** Returns the record of the operator commands: the appointed master and the drained nodes. */
     public String assigned() {
-        return root + "/assigned";
+        return root() + "/assigned";
     }
 
     /** Returns the parent of the witness records of {@link DeadMasterRemover}. */
     public String gone() {
-        return root + "/gone";
+        return root() + "/gone";
     }
 
     /** Returns the parent of the records of {@link CrashWitnesses}. */
     public String refused() {
-        return root + "/refused";
+        return root() + "/refused";
     }
 
     /** Returns the parent of the records of {@link StoreLinkReports}. */
     public String unreachable() {
-        return root + "/unreachable";
+        return root() + "/unreachable";
     }
 
     public String history() {
-        return root + "/history";
+        return root() + "/history";
     }
 
     /** Returns the record that the master renews. Its modification time is the master's last heartbeat on the store's clock. */
     public String lease() {
-        return root + "/lease";
+        return root() + "/lease";
     }
 
     /** Returns the record of the {@link Assignment}. */
     public String groups() {
-        return root + "/groups";
+        return root() + "/groups";
     }
 
     /** Returns the parent of the ephemeral records that register nodes as possible masters of partitions. */
     public String leaders() {
-        return root + "/leaders";
+        return root() + "/leaders";
     }
 
     /** Returns the registration record of a leader. */
@@ -97,19 +91,19 @@ public final class StorePaths {
 
     /** Returns the record of the task declarations of each application version. Each admitted session owns a child record. */
     public String declarations() {
-        return root + "/declarations";
+        return root() + "/declarations";
     }
 
     /** Returns the parent of the records with which nodes without a task store run their schedules. */
     public String schedules() {
-        return root + "/schedules";
+        return root() + "/schedules";
     }
 
     /** Returns the records that must exist before any other write, parents first. */
     public List<String> persistent() {
         return List.of(
                 SHARED,
-                root,
+                root(),
                 members(),
                 election(),
                 assigned(),

@@ -10,12 +10,7 @@ public final class OneLine {
 
     /** Returns whether the text contains no character that {@link #of} would replace. */
     public static boolean isClean(String text) {
-        for (int i = 0; i < text.length(); i++) {
-            if (!isText(text.charAt(i))) {
-                return false;
-            }
-        }
-        return true;
+        return text.chars().allMatch(OneLine::isText);
     }
 
     /** Replaces each control character with a space. */
@@ -34,7 +29,7 @@ public final class OneLine {
         return isLong ? clean.append('…').toString() : clean.toString();
     }
 
-    private static boolean isText(char c) {
+    private static boolean isText(int c) {
         return switch (Character.getType(c)) {
             case Character.CONTROL,
                     Character.FORMAT,

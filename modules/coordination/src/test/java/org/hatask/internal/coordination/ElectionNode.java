@@ -132,7 +132,8 @@ public class ElectionNode implements AutoCloseable {
 
     /** Returns whether this node could act as master immediately after winning. */
     public boolean hasValidLease() {
-        return ((StoreElection) election).hasValidLease();
+        StoreSession session = anyStore.session();
+        return session != null && session.hasValidLease();
     }
 
     /** Executes the writes with this node's session. */

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
@@ -34,7 +35,8 @@ class EligibilityTest {
             Node self, List<Node> members, OperatorCommands commands, boolean appointmentExpired) {
         Master master = new Master("n9", "i-n9", 4, NOON, "x");
         return Eligibility.of(
-                new ClusterView(self, members, master, null, null, 4, commands, new CompletableFuture<>()),
+                new ClusterView(
+                        self, members, master, null, null, 4, commands, Assignment.NONE, new CompletableFuture<>()),
                 null,
                 appointmentExpired);
     }
@@ -133,7 +135,8 @@ class EligibilityTest {
 
     private static Eligibility preferringOthers(Node self, List<Node> members, OperatorCommands commands) {
         return Eligibility.of(
-                new ClusterView(self, members, null, null, null, 4, commands, new CompletableFuture<>()),
+                new ClusterView(
+                        self, members, null, null, null, 4, commands, Assignment.NONE, new CompletableFuture<>()),
                 "stuck",
                 false);
     }

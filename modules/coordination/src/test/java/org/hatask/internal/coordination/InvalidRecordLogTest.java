@@ -3,7 +3,6 @@ package org.hatask.internal.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -24,18 +23,6 @@ class InvalidRecordLogTest {
 
         assertThat(output.getOut().lines().filter(line -> line.contains("/ha/test/members/x")))
                 .hasSize(2);
-    }
-
-    @Test
-    void aDeletedRecordThatReturnsIsLoggedAgain(CapturedOutput output) {
-        records.report("/ha/test/members/x", 1, "is odd");
-        records.report("/ha/test/master", 1, "is odd");
-        records.retain("/ha/test/members", List.of());
-        records.report("/ha/test/members/x", 1, "is odd");
-        records.report("/ha/test/master", 1, "is odd");
-
-        assertThat(output.getOut().lines().filter(line -> line.contains("is odd")))
-                .hasSize(3);
     }
 
     @Test

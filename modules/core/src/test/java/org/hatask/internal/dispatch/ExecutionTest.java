@@ -24,6 +24,7 @@ import org.hatask.TaskKey;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskTimeoutException;
+import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
@@ -114,7 +115,15 @@ class ExecutionTest {
 
     private ClusterView view(@Nullable Master master, Node... members) {
         return new ClusterView(
-                node("n1"), List.of(members), master, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
+                node("n1"),
+                List.of(members),
+                master,
+                null,
+                null,
+                7,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
     }
 
     private @Nullable Long lastStop;
@@ -1051,7 +1060,15 @@ class ExecutionTest {
     void theLastNodeThatStopsExecutesWhatItsOwnRequestsStillCall() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
+                stopping,
+                List.of(stopping),
+                null,
+                null,
+                null,
+                7,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(stopping);
         assertThat(thrown(execution("master").next()))
@@ -1075,7 +1092,15 @@ class ExecutionTest {
     void aNestedCallOnAStoppingNodeWaitsForTheInterruptOfItsParentInsteadOfFailing() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
+                stopping,
+                List.of(stopping),
+                null,
+                null,
+                null,
+                7,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
         depth = 1;
 
         assertThat(execution("master").next()).isInstanceOf(Step.Wait.class);
@@ -1085,7 +1110,15 @@ class ExecutionTest {
     void aNodeThatStopsSendsItsOwnCallsElsewhereWhileThereIsAnother() {
         Node stopping = n1.withState(NodeState.DRAINING);
         view = new ClusterView(
-                stopping, List.of(stopping, n2), null, null, null, 7, OperatorCommands.NONE, new CompletableFuture<>());
+                stopping,
+                List.of(stopping, n2),
+                null,
+                null,
+                null,
+                7,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
 
         assertThat(tried(execution("any").next()).node()).isEqualTo(n2);
     }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -22,7 +23,15 @@ class LabelledNodeWatchTest {
 
     private ClusterView view(Node... members) {
         return new ClusterView(
-                plain, List.of(members), null, null, null, 0, OperatorCommands.NONE, new CompletableFuture<>());
+                plain,
+                List.of(members),
+                null,
+                null,
+                null,
+                0,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
     }
 
     @Test

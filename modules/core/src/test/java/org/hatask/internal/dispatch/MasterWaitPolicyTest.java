@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
@@ -40,6 +41,7 @@ class MasterWaitPolicyTest {
                 master == null ? NOON : null,
                 4,
                 OperatorCommands.NONE.withAppointment(appointment),
+                Assignment.NONE,
                 new CompletableFuture<>());
     }
 
@@ -117,6 +119,7 @@ class MasterWaitPolicyTest {
     }
 
     private static ClusterView stopping(Node self, List<Node> members) {
-        return new ClusterView(self, members, null, BY_N1, NOON, 4, OperatorCommands.NONE, new CompletableFuture<>());
+        return new ClusterView(
+                self, members, null, BY_N1, NOON, 4, OperatorCommands.NONE, Assignment.NONE, new CompletableFuture<>());
     }
 }

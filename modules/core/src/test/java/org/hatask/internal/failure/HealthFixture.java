@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
 import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -110,7 +111,15 @@ final class HealthFixture implements HealthListener {
     private ClusterView view() {
         meanwhile.run();
         return new ClusterView(
-                members.get(0), members, null, null, null, 0, OperatorCommands.NONE, new CompletableFuture<>());
+                members.get(0),
+                members,
+                null,
+                null,
+                null,
+                0,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
     }
 
     static Node node(String id, String incarnation) {

@@ -11,9 +11,11 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Hosts a ZooKeeper server for development, so that an application runs without an installed ZooKeeper. The server
@@ -27,6 +29,13 @@ public final class DevelopmentServer extends HostedServer {
 
     private static final Logger log = LoggerFactory.getLogger(DevelopmentServer.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration MIN_TICK = Duration.ofMillis(50);
+
+    /**
+     * Sessions expire only at multiples of the tick, and confirming a {@link SessionLease} takes one tick, so a session
+     * must span several ticks.
+     */
+    private static final int TICKS_PER_SESSION = 10;
 
     /**
      * The lock files that this process holds or is trying to lock. Closing any channel of a file releases all of the process's locks
@@ -72,7 +81,7 @@ public final class DevelopmentServer extends HostedServer {
 
     /** Returns the tick time for an embedded server. {@link ZooKeeperSettings#tickTime()} must have the same value. */
     public static Duration tickTime(Duration configured, Duration sessionTimeout) {
-        return EmbeddedZooKeeper.tickTime(configured, sessionTimeout);
+        return Durations.max(MIN_TICK, Durations.min(configured, sessionTimeout.dividedBy(TICKS_PER_SESSION)));
     }
 
     public String connectString() {
@@ -83,11 +92,7 @@ public final class DevelopmentServer extends HostedServer {
     @Nullable
     EmbeddedZooKeeper tryToStart() {
         if (!RESERVED_IN_PROCESS.add(lockFile)) {
-            if (statusChanged("other context")) {
-                log.info(
-                        "The embedded ZooKeeper server at {} is hosted by another application context of this process",
-                        connectString());
-            }
+            logStatus("is hosted by another application context of this process");
             return null;
         }
         reservedInProcess = true;
@@ -98,41 +103,26 @@ public final class DevelopmentServer extends HostedServer {
             if (opened.tryLock() != null) {
                 return host();
             }
-            if (statusChanged("other process")) {
-                log.info("The ZooKeeper server at {} is hosted by another process", connectString());
-            }
+            logStatus("is hosted by another process");
         } catch (Exception e) {
-            String cause = EmbeddedZooKeeper.describeRootCause(e);
-            if (statusChanged(cause)) {
-                log.info(
-                        "The ZooKeeper server at {} could not be started in this process; retrying: {}",
-                        connectString(),
-                        cause);
-            }
+            logStatus(
+                    "could not be started in this process; retrying: " + NestedExceptionUtils.getMostSpecificCause(e));
         }
         return null;
     }
 
     private @Nullable EmbeddedZooKeeper host() throws Exception {
         if (!isPortFree()) {
-            if (statusChanged("port in use")) {
-                log.info(
-                        "The ZooKeeper server at {} was not started by this process, because another program uses its port. This node uses that program as its ZooKeeper server."
-                                + " If access is refused, that server was probably started by another user or with another data directory: set ha.zookeeper.embedded.port to a free port",
-                        connectString());
-            }
+            logStatus(
+                    "was not started by this process, because another program uses its port. This node uses that program as its ZooKeeper server."
+                            + " If access is refused, that server was probably started by another user or with another data directory: set ha.zookeeper.embedded.port to a free port");
             return null;
         }
         EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
                 EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick),
                 new InetSocketAddress("127.0.0.1", port),
                 new ClientPort(login));
-        if (statusChanged("this process")) {
-            log.info(
-                    "The ZooKeeper server at {} is hosted by this process, for development only; data in {}",
-                    connectString(),
-                    dataDir);
-        }
+        logStatus("is hosted by this process, for development only; data in " + dataDir);
         return server;
     }
 
@@ -146,11 +136,12 @@ public final class DevelopmentServer extends HostedServer {
         }
     }
 
-    /** Remembers the result of this poll, and returns whether the previous poll had another result, so that each is logged once. */
-    private boolean statusChanged(String status) {
-        boolean changed = !status.equals(lastLoggedStatus);
-        lastLoggedStatus = status;
-        return changed;
+    /** Logs the result of this poll, unless the previous poll had the same result. */
+    private void logStatus(String status) {
+        if (!status.equals(lastLoggedStatus)) {
+            lastLoggedStatus = status;
+            log.info("The ZooKeeper server at {} {}", connectString(), status);
+        }
     }
 
     @Override

@@ -31,13 +31,6 @@ final class EmbeddedZooKeeper implements AutoCloseable {
     private static final Duration INIT_LIMIT = Duration.ofSeconds(10);
     private static final Duration SYNC_LIMIT = Duration.ofSeconds(5);
     private static final Duration MAX_SESSION = Duration.ofMinutes(2);
-    private static final Duration MIN_TICK = Duration.ofMillis(50);
-
-    /**
-     * Sessions expire only at multiples of the tick, and confirming a {@link SessionLease} takes one tick, so a session
-     * must span several ticks.
-     */
-    private static final int TICKS_PER_SESSION = 10;
 
     private static final Logger log = LoggerFactory.getLogger(EmbeddedZooKeeper.class);
 
@@ -49,17 +42,6 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         this.connectionFactory = connectionFactory;
         this.standalone = standalone;
         this.stopAction = stopAction;
-    }
-
-    /**
-     * Returns the tick time for an embedded server. {@link ZooKeeperSettings#tickTime()} must have the same value.
-     *
-     * @param configured the configured or default tick time, which is an upper bound unless it is below {@link #MIN_TICK}
-     */
-    static Duration tickTime(Duration configured, Duration sessionTimeout) {
-        Duration fitting = sessionTimeout.dividedBy(TICKS_PER_SESSION);
-        Duration tick = configured.compareTo(fitting) < 0 ? configured : fitting;
-        return tick.compareTo(MIN_TICK) < 0 ? MIN_TICK : tick;
     }
 
     /** Returns the properties that all embedded servers share. */
@@ -180,15 +162,6 @@ final class EmbeddedZooKeeper implements AutoCloseable {
         } else {
             Files.createDirectories(directory); // On Windows, the home directory is already private.
         }
-    }
-
-    /** Returns the class and message of the root cause. */
-    static String describeRootCause(Throwable e) {
-        Throwable root = e;
-        while (root.getCause() != null && root.getCause() != root) {
-            root = root.getCause();
-        }
-        return root.toString();
     }
 
     /** Returns whether the server has stopped permanently. A peer that only waits for a quorum has not stopped. */

@@ -10,6 +10,7 @@ import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Runs a ZooKeeper server inside this node, so that a cluster needs no separate ZooKeeper installation. The servers of
@@ -109,7 +110,7 @@ public final class EnsemblePeer extends HostedServer {
                     dataDir);
             return server;
         } catch (Exception e) {
-            String problem = EmbeddedZooKeeper.describeRootCause(e);
+            String problem = NestedExceptionUtils.getMostSpecificCause(e).toString();
             if (!problem.equals(lastLoggedProblem)) {
                 lastLoggedProblem = problem;
                 log.warn(

@@ -7,8 +7,6 @@ import java.util.Collection;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
 import org.hatask.internal.coordination.CoordinationProblems;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Resolves the host of a ZooKeeper server at every connection attempt, because a name may become resolvable later. Logs an unknown
@@ -16,13 +14,9 @@ import org.slf4j.LoggerFactory;
  */
 final class HostLookup implements StaticHostProvider.Resolver {
 
-    private static final Logger log = LoggerFactory.getLogger(HostLookup.class);
-
-    private final String cluster;
     private final CoordinationProblems problems;
 
-    HostLookup(String cluster, CoordinationProblems problems) {
-        this.cluster = cluster;
+    HostLookup(CoordinationProblems problems) {
         this.problems = problems;
     }
 
@@ -43,14 +37,8 @@ final class HostLookup implements StaticHostProvider.Resolver {
             return found;
         } catch (UnknownHostException e) {
             String text = "Cannot resolve the ZooKeeper host '" + name
-                    + "'. Correct ha.zookeeper.connect-string or the DNS entry";
-            if (problems.show(problemKey, text)) {
-                log.warn(
-                        "[{}] Cannot resolve the ZooKeeper host '{}'. Correct ha.zookeeper.connect-string or the DNS entry."
-                                + " This node keeps retrying",
-                        cluster,
-                        name);
-            }
+                    + "'. Correct ha.zookeeper.connect-string or the DNS entry. This node keeps retrying";
+            problems.warn(problemKey, text);
             return new InetAddress[0];
         }
     }

@@ -2,15 +2,13 @@ package org.hatask.internal.zookeeper;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
-import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Reports znodes of the cluster that other clients can access although {@code ha.zookeeper.auth} is set. This happens
@@ -18,9 +16,8 @@ import org.slf4j.LoggerFactory;
  * embedded servers, this class also restricts ZooKeeper's built-in znodes. Runs after every connect, on the
  * coordination loop, the single thread that runs the coordination work of a node.
  */
-final class OpenAclDetector implements Store.SessionListener {
+final class OpenAclDetector {
 
-    private static final Logger log = LoggerFactory.getLogger(OpenAclDetector.class);
     private static final String PROBLEM_KEY = "acl";
     private static final List<String> OPEN_BY_DEFAULT = List.of("/", "/zookeeper", "/zookeeper/quota");
 
@@ -30,15 +27,7 @@ final class OpenAclDetector implements Store.SessionListener {
         this.store = store;
     }
 
-    @Override
-    public void onConnected(StoreSession connected) {
-        ZooKeeperSession session = store.session();
-        if (store.settings().auth() != null && session != null) {
-            store.loop().execute(() -> check(session));
-        }
-    }
-
-    private void check(ZooKeeperSession session) {
+    void check(ZooKeeperSession session) {
         if (store.settings().ownServer() != null) {
             // An embedded ensemble belongs to this cluster. Its client port already refuses unauthorized clients; these
             // ACLs are a second barrier.
@@ -48,21 +37,15 @@ final class OpenAclDetector implements Store.SessionListener {
         List<String> checkedPaths = new ArrayList<>(paths.persistent());
         // The root that all clusters share is open on purpose.
         checkedPaths.remove(StorePaths.SHARED);
-        List<String> openPaths = new ArrayList<>();
-        // ZooKeeper responds in order, so the requests are pipelined and only the last one is awaited.
-        CompletableFuture<?> lastRequest = CompletableFuture.completedFuture(null);
-        for (String path : checkedPaths) {
-            lastRequest = session.acl(path)
-                    .thenAcceptAsync(
-                            acl -> {
-                                if (isOpen(acl)) {
-                                    openPaths.add(path);
-                                }
-                            },
-                            store.loop())
-                    .whenComplete(store.loop()::reportFailure);
-        }
-        lastRequest.thenRunAsync(() -> report(openPaths), store.loop()).whenComplete(store.loop()::reportFailure);
+        Map<String, CompletableFuture<Boolean>> openByPath = new LinkedHashMap<>();
+        checkedPaths.forEach(path -> openByPath.put(path, session.acl(path).thenApply(OpenAclDetector::isOpen)));
+        store.loop()
+                .onResult(
+                        CompletableFuture.allOf(openByPath.values().toArray(CompletableFuture<?>[]::new)),
+                        all -> report(openByPath.entrySet().stream()
+                                .filter(open -> open.getValue().join())
+                                .map(Map.Entry::getKey)
+                                .toList()));
     }
 
     /**
@@ -89,8 +72,6 @@ final class OpenAclDetector implements Store.SessionListener {
                 + " are open to other clients. They were created before the property was set, or by another client. Stop all nodes of the"
                 + " cluster and delete " + root + " (deleteall " + root
                 + " in zkCli.sh); the nodes recreate it at startup";
-        if (store.problems().show(PROBLEM_KEY, text)) {
-            log.warn("[{}] {}", store.cluster(), text);
-        }
+        store.problems().warn(PROBLEM_KEY, text);
     }
 }

@@ -3,7 +3,6 @@ package org.hatask.internal.zookeeper;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,51 +19,32 @@ final class PendingRequests {
      */
     private static final int TIMEOUT_CHECKS = 10;
 
-    /** The pending requests, each with the value of {@link #checks} at the time of sending. */
-    private final Map<PendingRequest<?>, Long> pending = new ConcurrentHashMap<>();
+    /** The actions that end the pending requests, each with the value of {@link #checks} at the time of sending. */
+    private final Map<Runnable, Long> pending = new ConcurrentHashMap<>();
 
     /** Written by the supervisor's thread. */
     private volatile long checks;
 
-    static final class PendingRequest<T extends @Nullable Object> {
-
-        final CompletableFuture<T> response = new CompletableFuture<>();
-        private final Supplier<T> connectionLoss;
-        private final PendingRequests owner;
-
-        private PendingRequest(PendingRequests owner, Supplier<T> connectionLoss) {
-            this.owner = owner;
-            this.connectionLoss = connectionLoss;
-        }
-
-        void complete(T value) {
-            response.complete(value);
-            owner.pending.remove(this);
-        }
-
-        private void timeOut() {
-            complete(connectionLoss.get());
-        }
-    }
-
     /**
      * Registers a request.
      *
-     * @param connectionLoss supplies the response to use if the client never completes the request
+     * @param connectionLoss the response to use if the client never completes the request
      */
-    <T extends @Nullable Object> PendingRequest<T> add(Supplier<T> connectionLoss) {
-        PendingRequest<T> request = new PendingRequest<>(this, connectionLoss);
-        pending.put(request, checks);
-        return request;
+    <T extends @Nullable Object> CompletableFuture<T> add(T connectionLoss) {
+        CompletableFuture<T> response = new CompletableFuture<>();
+        Runnable timeOut = () -> response.complete(connectionLoss);
+        pending.put(timeOut, checks);
+        var unused = response.whenComplete((result, failure) -> pending.remove(timeOut));
+        return response;
     }
 
     /** Counts one check of the supervisor, and completes the requests that are overdue. */
     void expire() {
         long now = checks + 1;
         checks = now;
-        pending.forEach((request, checksAtSending) -> {
+        pending.forEach((timeOut, checksAtSending) -> {
             if (now - checksAtSending > TIMEOUT_CHECKS) {
-                request.timeOut();
+                timeOut.run();
             }
         });
     }

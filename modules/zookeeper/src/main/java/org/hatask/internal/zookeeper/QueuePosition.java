@@ -71,18 +71,14 @@ final class QueuePosition {
         }
         querying = true;
         queriedNanos = store.loop().nanoTime();
-        session.listChildren(store.paths().election(), null)
-                .thenAcceptAsync(
-                        names -> {
-                            querying = false;
-                            if (names != null && ownPath.equals(path)) {
-                                positionKnown = true;
-                                candidatesAhead = countAhead(ownPath, names);
-                                inFront = candidatesAhead < CandidateQueue.FRONT_SIZE;
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onCompletion(session.listChildren(store.paths().election(), null), (names, failure) -> {
+            querying = false;
+            if (names != null && ownPath.equals(path)) {
+                positionKnown = true;
+                candidatesAhead = countAhead(ownPath, names);
+                inFront = candidatesAhead < CandidateQueue.FRONT_SIZE;
+            }
+        });
     }
 
     private boolean canSkipQuery() {

@@ -4,10 +4,10 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.apache.zookeeper.KeeperException.Code;
-import org.apache.zookeeper.Op;
-import org.apache.zookeeper.OpResult.GetDataResult;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,9 +49,9 @@ final class StrayCandidateCleaner {
         }
         hasScanned = true;
         scannedNanos = now;
-        session.listChildren(electionPath, null)
-                .thenAcceptAsync(names -> removeStrays(session, names), store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop()
+                .onCompletion(
+                        session.listChildren(electionPath, null), (names, failure) -> removeStrays(session, names));
     }
 
     private void removeStrays(ZooKeeperSession session, @Nullable List<String> names) {
@@ -62,56 +62,31 @@ final class StrayCandidateCleaner {
                 .limit(MAX_AT_ONCE)
                 .map(name -> electionPath + "/" + name)
                 .toList();
-        session.multi(paths.stream().map(Op::getData).toList())
-                .thenAcceptAsync(
-                        reply -> {
-                            for (int i = 0; i < paths.size(); i++) {
-                                GetDataResult found = reply.data(i);
-                                if (found != null && !isCandidate(found)) {
-                                    remove(session, paths.get(i), found);
-                                }
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+        store.loop().onResult(session.read(paths), read -> {
+            for (StoreRecord found : read.records()) {
+                if (found != null && !isCandidate(found)) {
+                    remove(session, found);
+                }
+            }
+        });
     }
 
     /** Returns whether the znode is ephemeral and holds the id and incarnation of a member or of this node. */
-    private boolean isCandidate(GetDataResult found) {
-        // A persistent znode has the owner 0.
-        if (found.getStat().getEphemeralOwner() == 0) {
-            return false;
-        }
-        byte[] data = found.getData();
-        String author = data == null ? "" : new String(data, StandardCharsets.UTF_8);
-        return state.view().membersAndSelf().anyMatch(node -> LatchQueue.candidateId(node)
-                .equals(author));
+    private boolean isCandidate(StoreRecord found) {
+        String author = new String(found.value(), StandardCharsets.UTF_8);
+        return found.owner() != 0
+                && state.view().membersAndSelf().map(LatchQueue::candidateId).anyMatch(author::equals);
     }
 
-    private void remove(ZooKeeperSession session, String path, GetDataResult found) {
-        session.multi(List.of(Op.delete(path, found.getStat().getVersion())))
-                .thenAcceptAsync(
-                        reply -> {
-                            long revision = found.getStat().getMzxid();
-                            if (reply.isOk()) {
-                                store.problems()
-                                        .invalidRecords()
-                                        .report(
-                                                path,
-                                                revision,
-                                                "is not the election candidate of any member and was deleted");
-                            } else if (reply.code() == Code.NOTEMPTY || reply.code() == Code.NOAUTH) {
-                                store.problems()
-                                        .invalidRecords()
-                                        .report(
-                                                path,
-                                                revision,
-                                                "is not the election candidate of any member and could not be deleted ("
-                                                        + reply.code()
-                                                        + "). No master can be elected until you delete it");
-                            }
-                        },
-                        store.loop())
-                .whenComplete(store.loop()::reportFailure);
+    private void remove(ZooKeeperSession session, StoreRecord stray) {
+        store.loop().onResult(session.write(List.of(StoreWrite.delete(stray.path(), stray.version()))), response -> {
+            if (response.isDone() || response.result() == ResultCode.REFUSED) {
+                String outcome = response.isDone()
+                        ? "was deleted"
+                        : "could not be deleted (" + response.detail()
+                                + "). No master can be elected until you delete it";
+                store.problems().logInvalidRecord(stray, "is not the election candidate of any member and " + outcome);
+            }
+        });
     }
 }

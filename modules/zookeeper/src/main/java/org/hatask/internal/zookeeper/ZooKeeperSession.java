@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.apache.zookeeper.AsyncCallback.ACLCallback;
 import org.apache.zookeeper.AsyncCallback.ChildrenCallback;
 import org.apache.zookeeper.AsyncCallback.MultiCallback;
@@ -18,6 +19,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
+import org.apache.zookeeper.OpResult.ErrorResult;
 import org.apache.zookeeper.OpResult.GetDataResult;
 import org.apache.zookeeper.OpResult.SetDataResult;
 import org.apache.zookeeper.WatchedEvent;
@@ -29,7 +31,6 @@ import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
-import org.hatask.internal.zookeeper.PendingRequests.PendingRequest;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,16 +101,15 @@ final class ZooKeeperSession implements StoreSession {
     public CompletableFuture<StoreResponse> write(List<StoreWrite> writes) {
         int interruptionsAtSending = interruptions.get();
         List<Op> operations = writes.stream().map(this::operation).toList();
+        long sentNanos = System.nanoTime();
         return multi(operations).thenApply(reply -> {
-            if (reply.isOk() && lease.recordAcknowledgement(reply.sentNanos(), reply.ackedNanos())) {
+            if (reply.code() != Code.OK) {
+                return reply.toFailure();
+            }
+            if (lease.recordAcknowledgement(sentNanos, System.nanoTime())) {
                 confirmedInterruptions = Math.max(confirmedInterruptions, interruptionsAtSending);
             }
-            return reply.isOk()
-                    ? StoreResponse.done(timeOf(reply.results()))
-                    : StoreResponse.failure(
-                            resultOf(reply.code()),
-                            reply.failedIndex(),
-                            reply.code().name());
+            return StoreResponse.done(timeOf(reply.results()));
         });
     }
 
@@ -134,16 +134,13 @@ final class ZooKeeperSession implements StoreSession {
     }
 
     private static ResultCode resultOf(Code code) {
-        if (MultiResult.isSessionLoss(code)) {
-            return ResultCode.SESSION_ENDED;
-        } else if (MultiResult.isConnectionLoss(code)) {
-            return ResultCode.UNKNOWN;
-        }
         return switch (code) {
             case OK -> ResultCode.DONE;
             case NONODE -> ResultCode.MISSING;
             case NODEEXISTS -> ResultCode.EXISTS;
             case BADVERSION -> ResultCode.VERSION_CONFLICT;
+            case CONNECTIONLOSS, OPERATIONTIMEOUT, REQUESTTIMEOUT, SESSIONMOVED -> ResultCode.UNKNOWN;
+            case SESSIONEXPIRED, AUTHFAILED -> ResultCode.SESSION_ENDED;
             default -> ResultCode.REFUSED;
         };
     }
@@ -152,13 +149,12 @@ final class ZooKeeperSession implements StoreSession {
     public CompletableFuture<StoreResponse> read(List<String> paths) {
         return multi(paths.stream().map(Op::getData).toList()).thenApply(reply -> {
             if (reply.results().isEmpty()) {
-                return StoreResponse.failure(
-                        resultOf(reply.code()), -1, reply.code().name());
+                return reply.toFailure();
             }
             List<@Nullable StoreRecord> entries = new ArrayList<>();
             Set<Integer> unreadable = new HashSet<>();
             for (int i = 0; i < paths.size(); i++) {
-                GetDataResult found = reply.data(i);
+                GetDataResult found = reply.results().get(i) instanceof GetDataResult data ? data : null;
                 entries.add(
                         found == null
                                 ? null
@@ -189,11 +185,11 @@ final class ZooKeeperSession implements StoreSession {
     @Override
     @SuppressWarnings("NullAway") // NullAway misses the nullable type argument inside the lambda.
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-        PendingRequest<@Nullable List<String>> request = requests.<@Nullable List<String>>add(() -> null);
+        CompletableFuture<@Nullable List<String>> request = requests.<@Nullable List<String>>add(null);
         ChildrenCallback callback =
                 (rc, requested, context, names) -> request.complete(Code.get(rc) == Code.OK ? names : null);
         zooKeeper.getChildren(path, changed == null ? null : new ChangeWatcher(changed), callback, null);
-        return request.response;
+        return request;
     }
 
     @Override
@@ -222,30 +218,44 @@ final class ZooKeeperSession implements StoreSession {
                 .thenCompose(code -> code != Code.NOAUTH
                         ? CompletableFuture.completedFuture(code)
                         : multi(paths.stream().map(path -> Op.check(path, -1)).toList())
-                                .thenApply(reply -> reply.isOk() ? Code.OK : Code.NOAUTH))
+                                .thenApply(reply -> reply.code() == Code.OK ? Code.OK : Code.NOAUTH))
                 .thenApply(code -> code == Code.OK
                         ? StoreResponse.done(null)
                         : StoreResponse.failure(resultOf(code), -1, code.name()));
     }
 
     private CompletableFuture<Code> createPersistent(String path) {
-        PendingRequest<Code> request = requests.add(() -> Code.CONNECTIONLOSS);
+        CompletableFuture<Code> request = requests.add(Code.CONNECTIONLOSS);
         StringCallback callback = (rc, requested, context, name) -> request.complete(Code.get(rc));
         zooKeeper.create(path, new byte[0], acl.apply(path), CreateMode.PERSISTENT, callback, null);
-        return request.response;
+        return request;
     }
 
     /**
      * Sends operations as one request; they must be all writes or all reads. Writes are atomic. Completes on ZooKeeper's event thread.
      */
     CompletableFuture<MultiResult> multi(List<Op> operations) {
-        long sent = System.nanoTime();
-        PendingRequest<MultiResult> request =
-                requests.add(() -> new MultiResult(Code.CONNECTIONLOSS, List.of(), sent, System.nanoTime()));
-        MultiCallback callback = (rc, path, context, results) -> request.complete(
-                new MultiResult(Code.get(rc), results == null ? List.of() : results, sent, System.nanoTime()));
+        CompletableFuture<MultiResult> request = requests.add(new MultiResult(Code.CONNECTIONLOSS, List.of()));
+        MultiCallback callback = (rc, path, context, results) ->
+                request.complete(new MultiResult(Code.get(rc), results == null ? List.of() : results));
         zooKeeper.multi(operations, callback, null);
-        return request.response;
+        return request;
+    }
+
+    /** Holds one result per operation, or none if no response arrived. */
+    record MultiResult(Code code, List<OpResult> results) {
+
+        Code errorOf(int index) {
+            return results.get(index) instanceof ErrorResult error ? Code.get(error.getErr()) : Code.OK;
+        }
+
+        StoreResponse toFailure() {
+            int failedIndex = IntStream.range(0, results.size())
+                    .filter(index -> errorOf(index) != Code.OK)
+                    .findFirst()
+                    .orElse(-1);
+            return StoreResponse.failure(resultOf(code), failedIndex, code.name());
+        }
     }
 
     /** Gives an existing znode the ACL of new znodes. A failure is ignored, because the next connection tries again. */
@@ -256,10 +266,10 @@ final class ZooKeeperSession implements StoreSession {
     /** Reads the ACL of a znode. Completes with null if the read fails. */
     @SuppressWarnings("NullAway") // NullAway misses the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {
-        PendingRequest<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(() -> null);
+        CompletableFuture<@Nullable List<ACL>> request = requests.<@Nullable List<ACL>>add(null);
         ACLCallback callback =
                 (rc, requested, context, found, stat) -> request.complete(Code.get(rc) == Code.OK ? found : null);
         zooKeeper.getACL(path, null, callback, null);
-        return request.response;
+        return request;
     }
 }

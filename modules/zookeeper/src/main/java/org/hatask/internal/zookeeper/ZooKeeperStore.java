@@ -5,12 +5,16 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.api.ACLProvider;
+import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
@@ -50,8 +54,18 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
     private final CoordinationProblems problems;
-    private final List<Supervised> clientMonitors = new CopyOnWriteArrayList<>();
-    private final ZooKeeperConnection connection;
+    private final ClientMonitor clientMonitor;
+    private final CuratorFramework client;
+    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
+    private final PendingRequests requests = new PendingRequests();
+
+    /** Starts at 1, so that a new session, which starts at 0, is not {@linkplain ZooKeeperSession#isConfirmed confirmed} yet. */
+    private final AtomicInteger interruptions = new AtomicInteger(1);
+
+    /** The latest session, even while disconnected. Owned by Curator's connection thread. */
+    private @Nullable ZooKeeperSession lastSession;
+
+    private volatile @Nullable ZooKeeperSession session;
 
     private Connectivity state = Connectivity.CONNECTING;
     private Instant stateSince;
@@ -63,21 +77,16 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
         this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
-        this.connection = new ZooKeeperConnection(newClient(), settings.tickTime(), this::acl);
-        connection.addListener(new Store.SessionListener() {
-            @Override
-            public void onConnected(StoreSession session) {
-                checkTimeout(session);
-                stateChanged();
-            }
+        this.clientMonitor = new ClientMonitor(this::hostProvider, settings.login());
+        this.client = newClient();
+        client.getConnectionStateListenable().addListener(clientMonitor);
+        client.getConnectionStateListenable().addListener((ignored, newState) -> onConnectionState(newState));
+    }
 
-            @Override
-            public void onInterrupted() {
-                stateChanged();
-            }
-        });
-        OpenAclDetector openAclDetector = new OpenAclDetector(this);
-        connection.addListener(openAclDetector);
+    private HostProvider hostProvider(String connectString, int sessionTimeoutMillis) {
+        HostProvider all = new HostLookup(problems).servers(connectString);
+        String ownServer = settings.ownServer();
+        return ownServer == null ? all : LocalFirstHostProvider.of(ownServer, all, sessionTimeoutMillis);
     }
 
     private CuratorFramework newClient() {
@@ -89,6 +98,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                 .retryPolicy(new BoundedExponentialBackoffRetry(100, 2_000, 29))
                 // The ensemble's own server list may contain unusable addresses, such as 0.0.0.0.
                 .ensembleTracker(false)
+                .zookeeperFactory(clientMonitor)
                 // Curator 5.9.0 does not stop its own callback thread on close.
                 .runSafeService(callbacks)
                 // A short interruption must not make the latch delete its znode.
@@ -104,43 +114,28 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
                         return acl(path);
                     }
                 });
-        String ownServer = settings.ownServer();
-        HostLookup lookup = new HostLookup(settings.cluster(), problems);
-        ClientMonitor clientMonitor = new ClientMonitor(
-                (servers, sessionTimeout) -> ownServer == null
-                        ? lookup.servers(servers)
-                        : LocalFirstHostProvider.of(ownServer, lookup.servers(servers), sessionTimeout),
-                settings.login());
-        builder.zookeeperFactory(clientMonitor);
+
         String auth = settings.auth();
         if (auth != null) {
             builder.authorization("digest", auth.getBytes(StandardCharsets.UTF_8));
         }
-        CuratorFramework client = builder.build();
-        client.getConnectionStateListenable().addListener(clientMonitor);
-        clientMonitors.add(clientMonitor);
-        return client;
+        return builder.build();
     }
 
     /**
-     * Checks the threads of the clients, and completes overdue requests. The supervisor checks the {@link #loop()}
+     * Checks the threads of the client, and completes overdue requests. The supervisor checks the {@link #loop()}
      * separately.
      */
     @Override
     public @Nullable String check() {
-        connection.requests().expire();
-        for (Supervised client : clientMonitors) {
-            String failure = client.check();
-            if (failure != null) {
-                return failure;
-            }
-        }
-        return callbacks.check();
+        requests.expire();
+        String failure = clientMonitor.check();
+        return failure != null ? failure : callbacks.check();
     }
 
     /** Starts connecting in the background, whether or not ZooKeeper can be reached. */
     public void start() {
-        connection.client().start();
+        client.start();
         scheduleOutageReminder();
     }
 
@@ -153,11 +148,6 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     @Override
     public String name() {
         return "ZooKeeper";
-    }
-
-    @Override
-    public String cluster() {
-        return settings.cluster();
     }
 
     @Override
@@ -183,17 +173,17 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
 
     @Override
     public @Nullable ZooKeeperSession session() {
-        return connection.session();
+        return session;
     }
 
     @Override
     public void addListener(Store.SessionListener listener) {
-        connection.addListener(listener);
+        listeners.add(listener);
     }
 
     @Override
     public LocalCopy localCopy(String path, boolean recursive, Runnable onLoaded, Runnable changed) {
-        return new CuratorLocalCopy(connection.client(), path, recursive, loop, onLoaded, changed);
+        return new CuratorLocalCopy(client, path, recursive, loop, onLoaded, changed);
     }
 
     @Override
@@ -209,7 +199,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     // ZooKeeper-specific access
 
     CuratorFramework client() {
-        return connection.client();
+        return client;
     }
 
     /** Returns the ACL for a new znode at this path. The root that all clusters share allows other clusters to create children. */
@@ -217,12 +207,56 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         return settings.auth() != null && path.equals(StorePaths.SHARED) ? SHARED_ACL : acl;
     }
 
+    // Connection
+
+    private void onConnectionState(ConnectionState newState) {
+        switch (newState) {
+            case CONNECTED, RECONNECTED -> connected();
+            case SUSPENDED -> interrupted(Connectivity.SUSPENDED);
+            case LOST -> {
+                lastSession = null;
+                interrupted(Connectivity.LOST);
+                listeners.forEach(SessionListener::onSessionLost);
+            }
+            case READ_ONLY -> {} // Read-only connections are not enabled.
+        }
+    }
+
+    private void interrupted(Connectivity newState) {
+        interruptions.incrementAndGet();
+        session = null;
+        stateChanged(newState);
+        listeners.forEach(SessionListener::onInterrupted);
+    }
+
+    private void connected() {
+        ZooKeeperSession current;
+        try {
+            ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
+            current = lastSession != null && lastSession.id() == zooKeeper.getSessionId()
+                    ? lastSession
+                    : new ZooKeeperSession(zooKeeper, settings.tickTime(), this::acl, interruptions, requests);
+        } catch (Exception e) {
+            // The connection is already lost again. Curator reports the next state shortly.
+            log.debug("The connection to ZooKeeper was lost immediately after connecting", e);
+            return;
+        }
+        lastSession = current;
+        session = current;
+        checkTimeout(current);
+        stateChanged(Connectivity.CONNECTED);
+        if (settings.auth() != null) {
+            loop.execute(() -> new OpenAclDetector(this).check(current));
+        }
+        listeners.forEach(listener -> listener.onConnected(current));
+    }
+
     // Status
 
     @Override
     public synchronized CoordinationStatus status() {
-        ZooKeeperSession session = connection.session();
-        Duration timeout = session == null ? settings.sessionTimeout() : session.timeout();
+        ZooKeeperSession current = session;
+        Duration timeout = current == null ? settings.sessionTimeout() : current.timeout();
         return new CoordinationStatus(state, stateSince, settings.connectString(), timeout, problems.summary());
     }
 
@@ -247,8 +281,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
         log.warn("[{}] {}", settings.cluster(), text);
     }
 
-    private synchronized void stateChanged() {
-        Connectivity now = connection.state();
+    private synchronized void stateChanged(Connectivity now) {
         if (now == state || closed) {
             return;
         }
@@ -299,7 +332,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
             closed = true;
         }
         loop.close();
-        connection.client().close();
+        client.close();
         callbacks.close();
     }
 }

@@ -18,7 +18,6 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.hatask.internal.coordination.RecordCodec;
-import org.hatask.internal.coordination.StoreElection;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
@@ -257,7 +256,7 @@ class CutOffServerTest {
     }
 
     private static boolean isReady(TestNode node) {
-        return node.memberIds().size() == 2 && ((StoreElection) node.election()).hasValidLease();
+        return node.memberIds().size() == 2 && node.hasValidLease();
     }
 
     private <T extends AutoCloseable> T open(T each) {

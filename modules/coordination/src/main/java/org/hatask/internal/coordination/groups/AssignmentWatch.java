@@ -17,7 +17,6 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
-import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordCache;
 import org.hatask.internal.coordination.SingleFlight;
@@ -246,27 +245,12 @@ final class AssignmentWatch {
             return CompletableFuture.completedFuture(false);
         }
         List<StoreWrite> writes = new ArrayList<>(List.of(guards));
-        newMasters(next).forEach(master -> writes.add(StoreWrite.exists(paths.leader(master))));
+        new HashSet<>(next.newMastersSince(currentAssignment).values())
+                .forEach(master -> writes.add(StoreWrite.exists(paths.leader(master))));
         writes.add(StoreWrite.set(paths.groups(), GroupRecordCodec.write(next), version));
         int nextVersion = version + 1;
         return session.write(writes)
                 .thenComposeAsync(response -> onWritten(session, response, next, nextVersion), loop);
-    }
-
-    private Set<Leader> newMasters(Assignment next) {
-        Set<Leader> masters = new HashSet<>();
-        next.groups().forEach((group, states) -> {
-            for (int number = 0; number < states.size(); number++) {
-                Leader master = states.get(number).master();
-                if (master != null
-                        && !master.equals(currentAssignment
-                                .state(new Partition(group, number))
-                                .master())) {
-                    masters.add(master);
-                }
-            }
-        });
-        return masters;
     }
 
     private CompletableFuture<Boolean> onWritten(

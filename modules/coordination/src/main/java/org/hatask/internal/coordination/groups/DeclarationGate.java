@@ -413,11 +413,6 @@ public final class DeclarationGate implements Store {
     }
 
     @Override
-    public String cluster() {
-        return store.cluster();
-    }
-
-    @Override
     public StorePaths paths() {
         return paths;
     }

@@ -33,10 +33,10 @@ final class GroupRecordCodec {
      * @param groups the groups by name
      */
     private record StoredAssignment(
-            @Nullable Long revision,
-            @Nullable List<@Nullable String> leaders,
-            @Nullable Map<String, @Nullable StoredGroup> groups,
-            @Nullable Map<Long, @Nullable EpochChange> changes,
+            Long revision,
+            List<String> leaders,
+            Map<String, StoredGroup> groups,
+            TreeMap<Long, EpochChange> changes,
             @Nullable Map<String, Set<String>> drained) {}
 
     /**
@@ -48,8 +48,8 @@ final class GroupRecordCodec {
      * @param orders the operator's reason, for the partitions that an operator has placed
      */
     private record StoredGroup(
-            int @Nullable [] masters,
-            long @Nullable [] epochs,
+            int[] masters,
+            long[] epochs,
             @Nullable Map<Integer, Integer> next,
             @Nullable Map<Integer, String> orders) {}
 
@@ -57,7 +57,7 @@ final class GroupRecordCodec {
         List<Leader> leaders = List.copyOf(assignment.leaders());
         Map<Leader, Integer> indexes = new HashMap<>();
         leaders.forEach(leader -> indexes.put(leader, indexes.size()));
-        Map<String, @Nullable StoredGroup> groups = new TreeMap<>();
+        Map<String, StoredGroup> groups = new TreeMap<>();
         assignment.groups().forEach((group, states) -> groups.put(group, write(states, indexes)));
         return RecordCodec.write(new StoredAssignment(
                 assignment.revision(),
@@ -99,28 +99,25 @@ final class GroupRecordCodec {
 
     /** Converts the stored form. Missing or invalid parts cause one of the exceptions that the caller catches. */
     private static Assignment read(StoredAssignment written) {
-        List<Leader> leaders = Objects.requireNonNull(written.leaders()).stream()
-                .map(name -> parseLeader(Objects.requireNonNull(name)).orElseThrow(IllegalArgumentException::new))
+        List<Leader> leaders = written.leaders().stream()
+                .map(name -> parseLeader(name).orElseThrow(IllegalArgumentException::new))
                 .toList();
         Map<String, List<PartitionState>> groups = new TreeMap<>();
-        Objects.requireNonNull(written.groups())
-                .forEach((group, states) -> groups.put(group, read(Objects.requireNonNull(states), leaders)));
-        TreeMap<Long, EpochChange> changes = new TreeMap<>();
-        Objects.requireNonNull(written.changes()).forEach((epoch, change) -> {
-            EpochChange known = Objects.requireNonNull(change);
-            changes.put(
-                    epoch, new EpochChange(Objects.requireNonNull(known.at()), Objects.requireNonNull(known.cause())));
-        });
+        written.groups().forEach((group, states) -> groups.put(group, read(states, leaders)));
+        for (EpochChange change : written.changes().values()) {
+            Objects.requireNonNull(change.at());
+            Objects.requireNonNull(change.cause());
+        }
         return new Assignment(
                 groups,
-                changes,
+                written.changes(),
                 written.drained() == null ? Map.of() : written.drained(),
-                Objects.requireNonNull(written.revision()));
+                written.revision());
     }
 
     private static List<PartitionState> read(StoredGroup group, List<Leader> leaders) {
-        int[] masters = Objects.requireNonNull(group.masters());
-        long[] epochs = Objects.requireNonNull(group.epochs());
+        int[] masters = group.masters();
+        long[] epochs = group.epochs();
         if (masters.length != epochs.length || masters.length > Partition.MAX_COUNT) {
             throw new IllegalArgumentException();
         }

@@ -67,10 +67,8 @@ public final class StoreGroupCommandHandler implements GroupCommandHandler {
         loop.execute(() -> attempt(command, action, group, description, MAX_TRIES, result));
         return Timeouts.completeAfter(
                         result,
-                        action.withResult(
-                                CommandResult.UNDER_WAY,
-                                "The command is still in progress. See /actuator/ha/groups for the result.",
-                                loop.now()),
+                        action.withProgress(
+                                "The command is still in progress. See /actuator/ha/groups for the result."),
                         resultWait.toNanos())
                 .thenApply(finished -> {
                     log.info(

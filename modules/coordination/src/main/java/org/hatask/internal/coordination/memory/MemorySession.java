@@ -82,20 +82,7 @@ final class MemorySession implements StoreSession {
 
     @Override
     public CompletableFuture<@Nullable List<String>> listChildren(String path, @Nullable Runnable changed) {
-        return store.execute(this, () -> readChildren(path, changed), () -> null);
-    }
-
-    private @Nullable List<String> readChildren(String path, @Nullable Runnable changed) {
-        StoreContents snapshot = store.watches().contents();
-        if (snapshot.get(path) == null) {
-            return null;
-        }
-        if (changed != null) {
-            store.watches().watchChildren(path, changed);
-        }
-        return snapshot.below(path).stream()
-                .map(entry -> entry.path().substring(path.length() + 1))
-                .toList();
+        return store.execute(this, () -> store.watches().listChildren(path, changed), () -> null);
     }
 
     @Override

@@ -29,7 +29,6 @@ public final class MemoryStore implements Store, Coordination {
     /** Sessions do not expire. This value only sets the intervals of the periodic checks. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(1);
 
-    private final String cluster;
     private final MemoryServer server;
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final ContentsWatcher watcher = new ContentsWatcher(loop);
@@ -44,7 +43,6 @@ public final class MemoryStore implements Store, Coordination {
 
     /** @param cluster the cluster name, for the log */
     public MemoryStore(String cluster, MemoryServer server) {
-        this.cluster = cluster;
         this.server = server;
         this.paths = new StorePaths(cluster);
         this.problems = new CoordinationProblems(cluster, loop::nanoTime);
@@ -135,11 +133,6 @@ public final class MemoryStore implements Store, Coordination {
     }
 
     @Override
-    public String cluster() {
-        return cluster;
-    }
-
-    @Override
     public StorePaths paths() {
         return paths;
     }
@@ -152,11 +145,6 @@ public final class MemoryStore implements Store, Coordination {
     @Override
     public Duration sessionTimeout() {
         return SESSION_TIMEOUT;
-    }
-
-    @Override
-    public Duration confirmationDelay() {
-        return Duration.ZERO;
     }
 
     @Override

@@ -540,20 +540,7 @@ public final class JdbcCoordinationStore implements Store, Coordination {
 
     CompletableFuture<@Nullable List<String>> listChildren(
             JdbcSession requester, String path, @Nullable Runnable changed) {
-        return request(
-                requester,
-                () -> refresh().thenApply(read -> {
-                    if (watcher.contents().get(path) == null) {
-                        return null;
-                    }
-                    if (changed != null) {
-                        watcher.watchChildren(path, changed);
-                    }
-                    return watcher.contents().below(path).stream()
-                            .map(entry -> entry.path().substring(path.length() + 1))
-                            .toList();
-                }),
-                () -> null);
+        return request(requester, () -> refresh().thenApply(read -> watcher.listChildren(path, changed)), () -> null);
     }
 
     void watchDeletion(JdbcSession requester, String path, Runnable ended) {
@@ -594,11 +581,6 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     }
 
     @Override
-    public String cluster() {
-        return settings.cluster();
-    }
-
-    @Override
     public StorePaths paths() {
         return paths;
     }
@@ -621,11 +603,6 @@ public final class JdbcCoordinationStore implements Store, Coordination {
     @Override
     public void pollOften() {
         maxPollDelay = SHORT_MAX_POLL_DELAY;
-    }
-
-    @Override
-    public Duration confirmationDelay() {
-        return Duration.ZERO;
     }
 
     @Override
