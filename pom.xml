@@ -128,6 +128,15 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>*</artifactId>
           </exclusion>
+          <!-- ZooKeeper uses the JDK's TLS by default. -->
+          <exclusion>
+            <groupId>io.netty</groupId>
+            <artifactId>netty-tcnative-boringssl-static</artifactId>
+          </exclusion>
+          <exclusion>
+            <groupId>org.apache.yetus</groupId>
+            <artifactId>audience-annotations</artifactId>
+          </exclusion>
         </exclusions>
       </dependency>
       <dependency>

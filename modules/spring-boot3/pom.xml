@@ -23,9 +23,26 @@
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
       <exclusions>
+        <!-- BundledLibraries relies on this exclusion. -->
         <exclusion>
-          <groupId>org.bouncycastle</groupId>
-          <artifactId>*</artifactId>
+          <groupId>org.springframework.cloud</groupId>
+          <artifactId>spring-cloud-starter</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.springframework.boot</groupId>
+          <artifactId>spring-boot-starter-cache</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.springframework.security</groupId>
+          <artifactId>spring-security-crypto</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>com.stoyanr</groupId>
+          <artifactId>evictor</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.projectreactor.addons</groupId>
+          <artifactId>reactor-extra</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

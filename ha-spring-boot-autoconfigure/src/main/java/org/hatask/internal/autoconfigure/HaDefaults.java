@@ -1,14 +1,10 @@
 package org.hatask.internal.autoconfigure;
 
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hatask.internal.intercept.TestSupport;
-import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.cloud.CloudPlatform;
-import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -21,7 +17,6 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
-import org.springframework.util.ClassUtils;
 
 /**
  * Adds default values for Spring properties. The application can override them, with one exception: in a test,
@@ -30,8 +25,7 @@ import org.springframework.util.ClassUtils;
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
  *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@link EndpointExposure}.
- *   <li>The starter brings Spring Cloud and Resilience4j, which have actuator endpoints of their own. Access to these
- *       endpoints is restricted, unless the application uses the library itself.
+ *   <li>Resilience4j's endpoint is read-only, unless the application uses that library itself.
  *   <li>If the node uses ZooKeeper, that library logs only errors.
  *   <li>A {@code @SpringBootTest} does not join a cluster.
  * </ul>
@@ -44,31 +38,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     private static final String EXPOSURE_PROPERTY = "management.endpoints.web.exposure.include";
     private static final String ENABLED_PROPERTY = "ha.enabled";
     private static final String SOURCE_NAME = "ha-defaults";
-
-    /** This logger warns about a cache that HA Task does not use. */
-    private static final String CACHE_LOGGER =
-            "org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration$LoadBalancerCaffeineWarnLogger";
-
-    /** These endpoints change the application or reveal its components. */
-    private static final List<String> SPRING_CLOUD_ENDPOINTS =
-            List.of("refresh", "restart", "pause", "resume", "features", "serviceregistry");
-
-    private static final Pattern BUNDLED_CLOUD_PACKAGES = Pattern.compile(
-            "org\\.springframework\\.cloud\\.(autoconfigure|client|commons|configuration|loadbalancer)\\.");
-
-    /**
-     * Operators may read the nodes' circuit breakers, but changing a breaker needs the application's explicit
-     * permission.
-     */
-    private static final Map<String, String> RESILIENCE4J_ENDPOINTS = Map.of(
-            "circuitbreakers",
-            "read-only",
-            "circuitbreakerevents",
-            "read-only",
-            "timers",
-            "none",
-            "timerevents",
-            "none");
 
     /**
      * Spring Cloud cannot refresh AOT-processed beans, so refreshing is switched off. Otherwise Resilience4j would
@@ -114,14 +83,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
             defaults.put(EXPOSURE_PROPERTY, "health,ha");
         }
-        if (!hasOtherModulesOfSpringCloud()) {
-            SPRING_CLOUD_ENDPOINTS.forEach(endpoint -> restrictAccess(environment, defaults, endpoint, "none"));
-            limitLog(environment, defaults, CACHE_LOGGER, "ERROR");
-        }
-        // The starter does not bring the retry module, so its presence shows that the application uses Resilience4j.
-        if (!ClassUtils.isPresent("io.github.resilience4j.retry.Retry", HaDefaults.class.getClassLoader())) {
-            RESILIENCE4J_ENDPOINTS.forEach(
-                    (endpoint, access) -> restrictAccess(environment, defaults, endpoint, access));
+        if (!BundledLibraries.isResilience4jDeclared()) {
+            makeReadOnly(environment, defaults, "circuitbreakers");
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
     }
@@ -189,8 +152,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         }
     }
 
-    private static void restrictAccess(
-            ConfigurableEnvironment environment, Map<String, Object> defaults, String endpoint, String access) {
+    private static void makeReadOnly(
+            ConfigurableEnvironment environment, Map<String, Object> defaults, String endpoint) {
         String prefix = "management.endpoint." + endpoint;
         // Spring Boot rejects 'enabled' together with 'access'. And if the application has closed all endpoints, a
         // default of 'read-only' would open this endpoint again.
@@ -198,17 +161,8 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                 || environment.containsProperty("management.endpoints.enabled-by-default")
                 || "none".equalsIgnoreCase(environment.getProperty("management.endpoints.access.default"));
         if (!applicationDecides) {
-            defaults.put(prefix + ".access", access);
+            defaults.put(prefix + ".access", "read-only");
         }
-    }
-
-    /** Returns whether the application has added Spring Cloud modules beyond those that the starter depends on. */
-    private static boolean hasOtherModulesOfSpringCloud() {
-        return ImportCandidates.load(AutoConfiguration.class, HaDefaults.class.getClassLoader())
-                .getCandidates()
-                .stream()
-                .filter(name -> name.startsWith("org.springframework.cloud."))
-                .anyMatch(name -> !BUNDLED_CLOUD_PACKAGES.matcher(name).lookingAt());
     }
 
     @Override

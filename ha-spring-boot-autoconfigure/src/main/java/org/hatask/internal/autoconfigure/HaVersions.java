@@ -1,6 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
-import java.util.Arrays;
+import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.HaException;
@@ -17,49 +17,22 @@ import org.springframework.util.ClassUtils;
  */
 final class HaVersions implements ApplicationListener<ApplicationEnvironmentPreparedEvent>, Ordered {
 
+    private static final Starter BOOT_3 =
+            new Starter("ha-spring-boot-starter", "org.hatask.internal.boot3.HaBoot3AutoConfiguration", "4.3");
+    private static final Starter BOOT_4 =
+            new Starter("ha-spring-boot4-starter", "org.hatask.internal.boot4.HaBoot4AutoConfiguration", "5.1");
+
     /** The compatible combinations. The Spring Cloud releases come from Spring Cloud's compatibility table. */
-    private enum SupportedVersion {
-        BOOT_3_5(
-                "3.5",
-                "ha-spring-boot-starter",
-                "org.hatask.internal.boot3.HaBoot3AutoConfiguration",
-                "4.3",
-                "2025.0.3"),
-        BOOT_4_0(
-                "4.0",
-                "ha-spring-boot4-starter",
-                "org.hatask.internal.boot4.HaBoot4AutoConfiguration",
-                "5.0",
-                "2025.1.5"),
-        BOOT_4_1(
-                "4.1",
-                "ha-spring-boot4-starter",
-                "org.hatask.internal.boot4.HaBoot4AutoConfiguration",
-                "5.0",
-                "2025.1.5"),
-        BOOT_4_2(
-                "4.2",
-                "ha-spring-boot4-starter",
-                "org.hatask.internal.boot4.HaBoot4AutoConfiguration",
-                "5.1",
-                "2026.0.0");
+    private static final List<SupportedVersion> SUPPORTED = List.of(
+            new SupportedVersion("3.5", BOOT_3, "4.3", "2025.0.3"),
+            new SupportedVersion("4.0", BOOT_4, "5.0", "2025.1.5"),
+            new SupportedVersion("4.1", BOOT_4, "5.0", "2025.1.5"),
+            new SupportedVersion("4.2", BOOT_4, "5.1", "2026.0.0"));
 
-        private final String boot;
-        private final String starter;
-        /** A class that only the matching starter brings. */
-        private final String adapterClass;
+    /** A starter, with a class that only this starter brings, and with its version of Spring Cloud Commons. */
+    private record Starter(String name, String adapterClass, String cloudCommons) {}
 
-        private final String cloudCommons;
-        private final String cloud;
-
-        SupportedVersion(String boot, String starter, String adapterClass, String cloudCommons, String cloud) {
-            this.boot = boot;
-            this.starter = starter;
-            this.adapterClass = adapterClass;
-            this.cloudCommons = cloudCommons;
-            this.cloud = cloud;
-        }
-    }
+    private record SupportedVersion(String boot, Starter starter, String cloudCommons, String cloud) {}
 
     @Override
     public void onApplicationEvent(ApplicationEnvironmentPreparedEvent event) {
@@ -69,7 +42,8 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
         check(
                 SpringBootVersion.getVersion(),
                 adapterClass -> ClassUtils.isPresent(adapterClass, classLoader),
-                verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null);
+                verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null,
+                BundledLibraries.isSpringCloudDeclared());
     }
 
     /** Runs before all other listeners of the environment. */
@@ -93,10 +67,12 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
      *
      * @param isPresent tests whether a class is on the class path
      * @param cloudCommons the version of Spring Cloud Commons; null to skip its check
+     * @param cloudDeclared whether the application depends on Spring Cloud itself. If not, the starter's version is accepted too,
+     *     because the part that HA Task uses works on the whole generation of Spring Boot
      * @throws IncompatibleVersionException if a version is incompatible
      */
-    static void check(String boot, Predicate<String> isPresent, @Nullable String cloudCommons) {
-        SupportedVersion supported = Arrays.stream(SupportedVersion.values())
+    static void check(String boot, Predicate<String> isPresent, @Nullable String cloudCommons, boolean cloudDeclared) {
+        SupportedVersion supported = SUPPORTED.stream()
                 .filter(version -> boot.startsWith(version.boot + "."))
                 .findFirst()
                 .orElse(null);
@@ -104,17 +80,19 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
             throw new IncompatibleVersionException(
                     "HA Task does not support Spring Boot " + boot + ".",
                     "Use one of these: "
-                            + Arrays.stream(SupportedVersion.values())
-                                    .map(version -> version.boot + " (with " + version.starter + ")")
+                            + SUPPORTED.stream()
+                                    .map(version -> version.boot + " (with " + version.starter.name + ")")
                                     .collect(Collectors.joining(", "))
                             + ".");
         }
-        if (!isPresent.test(supported.adapterClass)) {
+        if (!isPresent.test(supported.starter.adapterClass)) {
             throw new IncompatibleVersionException(
                     "This HA Task starter does not support Spring Boot " + boot + ".",
-                    "Replace it with org.hatask:" + supported.starter + ".");
+                    "Replace it with org.hatask:" + supported.starter.name + ".");
         }
-        if (cloudCommons != null && !cloudCommons.startsWith(supported.cloudCommons + ".")) {
+        if (cloudCommons != null
+                && !cloudCommons.startsWith(supported.cloudCommons + ".")
+                && (cloudDeclared || !cloudCommons.startsWith(supported.starter.cloudCommons + "."))) {
             throw new IncompatibleVersionException(
                     "Spring Cloud Commons " + cloudCommons + " is not compatible with Spring Boot " + boot + ".",
                     "Import org.springframework.cloud:spring-cloud-dependencies:" + supported.cloud

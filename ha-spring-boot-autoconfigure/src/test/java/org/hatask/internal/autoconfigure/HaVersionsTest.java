@@ -43,7 +43,16 @@ class HaVersionsTest {
                         HaException.class, e -> assertThat(e.remedy()).contains(cure));
     }
 
+    @ParameterizedTest
+    @CsvSource({"4.0.10", "4.1.3"})
+    void theStartersSpringCloudIsAcceptedButAnotherVersionIsStillChecked(String boot) {
+        assertThatCode(() -> HaVersions.check(boot, name -> true, "5.1.0", false))
+                .doesNotThrowAnyException();
+        assertThatThrownBy(() -> HaVersions.check(boot, name -> true, "4.3.3", false))
+                .hasMessageContaining("is not compatible");
+    }
+
     private static void check(String boot, String starter, @Nullable String cloudCommons) {
-        HaVersions.check(boot, name -> name.startsWith("org.hatask.internal." + starter + "."), cloudCommons);
+        HaVersions.check(boot, name -> name.startsWith("org.hatask.internal." + starter + "."), cloudCommons, true);
     }
 }

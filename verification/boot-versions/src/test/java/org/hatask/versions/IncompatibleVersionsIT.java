@@ -45,10 +45,10 @@ class IncompatibleVersionsIT {
     }
 
     @Test
-    void withoutTheBomOfItsSpringCloudAnOlderSpringBootIsToldWhichToImport() throws Exception {
-        assertThat(start(with(BOOT_4_1, SPRING_CLOUD, BOOT_4_2)))
-                .contains("is not compatible with Spring Boot 4.1.3.")
-                .contains("Import org.springframework.cloud:spring-cloud-dependencies:2025.1.5");
+    void anApplicationWithTheWrongBomOfSpringCloudIsToldWhichToImport() throws Exception {
+        assertThat(start(with(BOOT_4_2, SPRING_CLOUD, BOOT_4_1)))
+                .contains("is not compatible with Spring Boot 4.2.0.")
+                .contains("Import org.springframework.cloud:spring-cloud-dependencies:2026.0.0");
     }
 
     @Test

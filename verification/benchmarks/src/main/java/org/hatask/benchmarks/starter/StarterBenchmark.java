@@ -45,9 +45,9 @@ public final class StarterBenchmark {
                     + "|micrometer|HdrHistogram|LatencyUtils|HikariCP|postgresql");
 
     /** Matches the start of the names of the libraries that the starter adds. */
-    private static final Pattern STARTER_LIBRARIES =
-            Pattern.compile("ha-(?!zookeeper|benchmarks|test-support)|jspecify|resilience4j|reactor|reactive-streams"
-                    + "|spring-(cloud|context-support|security-crypto)|evictor");
+    private static final Pattern STARTER_LIBRARIES = Pattern.compile(
+            "ha-(?!zookeeper|benchmarks|test-support)|jspecify|resilience4j|reactor-core|reactive-streams"
+                    + "|spring-cloud-(commons|context|loadbalancer)");
 
     private final Rounds rounds = new Rounds();
     private final List<String> javaOptions;

@@ -201,14 +201,16 @@ class CoexistenceTest {
     }
 
     @Test
-    void endpointsOfTransitiveLibrariesAreDisabledByDefault() {
-        assertThat(access(new MockEnvironment(), "refresh")).isEqualTo("none");
+    void theEndpointOfTheBreakersIsReadOnlyByDefault() {
         assertThat(access(new MockEnvironment(), "circuitbreakers")).isEqualTo("read-only");
         assertThat(access(
-                        new MockEnvironment().withProperty("management.endpoint.refresh.access", "unrestricted"),
-                        "refresh"))
+                        new MockEnvironment()
+                                .withProperty("management.endpoint.circuitbreakers.access", "unrestricted"),
+                        "circuitbreakers"))
                 .isEqualTo("unrestricted");
-        assertThat(access(new MockEnvironment().withProperty("management.endpoint.refresh.enabled", "true"), "refresh"))
+        assertThat(access(
+                        new MockEnvironment().withProperty("management.endpoint.circuitbreakers.enabled", "true"),
+                        "circuitbreakers"))
                 .as("when the older property is set")
                 .isNull();
         assertThat(access(
@@ -259,17 +261,11 @@ class CoexistenceTest {
 
     @Test
     void librariesAreQuietUnlessTheApplicationSetsTheirLogLevel() {
-        assertThat(logLevels(new MockEnvironment()))
-                .containsEntry("org.apache.zookeeper", "ERROR")
-                .containsEntry(
-                        "org.springframework.cloud.loadbalancer.config.LoadBalancerCacheAutoConfiguration"
-                                + "$LoadBalancerCaffeineWarnLogger",
-                        "ERROR");
+        assertThat(logLevels(new MockEnvironment())).containsEntry("org.apache.zookeeper", "ERROR");
         assertThat(logLevels(new MockEnvironment()
                         .withProperty("ha.zookeeper.embedded.ensemble", "n1@10.0.0.1")
-                        .withProperty("logging.level.org.apache", "DEBUG")
-                        .withProperty("logging.level.org.springframework.cloud", "DEBUG")))
-                .containsOnlyKeys("org.apache", "org.springframework.cloud");
+                        .withProperty("logging.level.org.apache", "DEBUG")))
+                .containsOnlyKeys("org.apache");
     }
 
     @Test
@@ -294,6 +290,6 @@ class CoexistenceTest {
         exposed(environment);
         return Binder.get(environment)
                 .bind("logging.level", Bindable.mapOf(String.class, String.class))
-                .get();
+                .orElseGet(Map::of);
     }
 }
