@@ -2,7 +2,6 @@ package org.hatask.campaign;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +36,7 @@ final class HistoryReader {
                 health);
     }
 
-    private static List<ProcessLog> processes(Path directory) {
+    static List<ProcessLog> processes(Path directory) {
         try (Stream<Path> files = Files.list(directory)) {
             return files.filter(file -> file.toString().endsWith(SUFFIX))
                     .sorted()
@@ -60,8 +59,10 @@ final class HistoryReader {
     }
 
     private static List<Event> events(Path file) {
-        try (Stream<String> lines = Files.lines(file, StandardCharsets.UTF_8)) {
-            return lines.map(Event::parse).toList();
+        try {
+            String text = Files.readString(file);
+            // A running process may not have finished its last line.
+            return text.substring(0, text.lastIndexOf('\n') + 1).lines().map(Event::parse).toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
