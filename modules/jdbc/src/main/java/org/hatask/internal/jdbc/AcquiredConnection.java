@@ -8,8 +8,13 @@ import java.time.Duration;
  *
  * @param release returns the intact connection
  * @param discard is called instead after a failure that the connection may have caused
+ * @param onFailover is also called if the connection is broken or read-only, as all connections are after a failover
  */
-record AcquiredConnection(DedicatedConnection connection, Runnable release, Runnable discard) {
+record AcquiredConnection(DedicatedConnection connection, Runnable release, Runnable discard, Runnable onFailover) {
+
+    AcquiredConnection(DedicatedConnection connection, Runnable release, Runnable discard) {
+        this(connection, release, discard, () -> {});
+    }
 
     <T> T runAndRelease(Duration networkTimeout, SqlCallback<DedicatedConnection, T> callback) throws SQLException {
         boolean intact = true;
@@ -18,6 +23,9 @@ record AcquiredConnection(DedicatedConnection connection, Runnable release, Runn
             return callback.run(connection);
         } catch (SQLException e) {
             intact = SqlStates.isRolledBack(e) || SqlStates.isDataError(e) || SqlStates.isStatementTimeout(e);
+            if (connection.isClosed() || SqlStates.isReadOnly(e)) {
+                onFailover.run();
+            }
             throw e;
         } catch (Error e) {
             intact = false;

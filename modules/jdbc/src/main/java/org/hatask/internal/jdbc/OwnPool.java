@@ -109,9 +109,7 @@ final class OwnPool {
         return new AcquiredConnection(entry.connection(), () -> release(handle), () -> {
             entry.connection().discard();
             pool.evictConnection(handle);
-            // A failover breaks all connections or makes them read-only.
-            evictAll();
-        });
+        }, this::evictAll);
     }
 
     private void release(Connection handle) {

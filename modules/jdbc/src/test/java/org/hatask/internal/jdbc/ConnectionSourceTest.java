@@ -89,6 +89,18 @@ class ConnectionSourceTest {
     }
 
     @Test
+    void aFailedStatementClosesNoOtherConnection() throws SQLException {
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.ON_DEMAND)) {
+            Connection other = pool.execute(TIMEOUT, connection -> {
+                assertThatExceptionOfType(SQLException.class).isThrownBy(() -> query(pool, "SELECT * FROM missing"));
+                return connection.jdbc();
+            });
+
+            pool.execute(TIMEOUT, first -> pool.execute(TIMEOUT, second -> assertThat(other).isIn(first.jdbc(), second.jdbc())));
+        }
+    }
+
+    @Test
     void anEvictionInTheApplicationsPoolIsFollowed() throws SQLException {
         jdbc.execute("SET DB_CLOSE_DELAY -1");
         try (ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
