@@ -351,15 +351,15 @@ public final class AttemptRunner {
         String progress = claimed.progress();
         UnaryOperator<TaskRecord> change = record -> claimed.hasLostCheckpoint()
                 ? Transitions.markInterrupted(record, store.now(), "The task store has lost a checkpoint.")
-                : step.apply(Transitions.withProgress(record, progress));
+                : step.apply(record);
         CompletableFuture<WriteResult> written = changeWriter
-                .change(claimed, change)
+                .change(claimed, record -> change.apply(Transitions.withProgress(record, progress)))
                 .exceptionallyCompose(rejection -> {
                     log.warn(
                             "The task store rejected the outcome of task {}; storing it without its values",
                             claimed,
                             rejection);
-                    return changeWriter.change(claimed, record -> rules.withoutValues(step.apply(record), rejection));
+                    return changeWriter.change(claimed, record -> rules.withoutValues(change.apply(record), rejection));
                 });
         whenComplete(written, (result, error) -> {
             try {
