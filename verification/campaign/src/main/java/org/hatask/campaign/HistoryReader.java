@@ -62,7 +62,10 @@ final class HistoryReader {
         try {
             String text = Files.readString(file);
             // A running process may not have finished its last line.
-            return text.substring(0, text.lastIndexOf('\n') + 1).lines().map(Event::parse).toList();
+            return text.substring(0, text.lastIndexOf('\n') + 1)
+                    .lines()
+                    .map(Event::parse)
+                    .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -54,6 +54,7 @@ record Activity(List<Period> periods) {
 
     @Override
     public String toString() {
-        return "%d restarts, idle %d ms, overlap %d ms".formatted(starts() - 1, idle().toMillis(), overlap().toMillis());
+        return "%d restarts, idle %d ms, overlap %d ms"
+                .formatted(starts() - 1, idle().toMillis(), overlap().toMillis());
     }
 }

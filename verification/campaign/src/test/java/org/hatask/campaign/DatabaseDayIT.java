@@ -79,7 +79,8 @@ class DatabaseDayIT {
     void useTheLedger() {
         awaitRecovery();
         IntStream.range(0, NODES)
-                .forEach(node -> customers.scheduleWithFixedDelay(() -> openAccounts(node), node, NODES, TimeUnit.SECONDS));
+                .forEach(node ->
+                        customers.scheduleWithFixedDelay(() -> openAccounts(node), node, NODES, TimeUnit.SECONDS));
         await().until(() -> acknowledgedAccounts.size() >= Kind.values().length);
     }
 
@@ -153,7 +154,8 @@ class DatabaseDayIT {
         // The failover has lost the last accounts together with their tasks.
         acknowledgedAccounts.clear();
         await().until(() -> activity(ordered.gate()).starts() > 1);
-        await().ignoreExceptions().untilAsserted(() -> assertThat(statuses()).anyMatch(status -> status.contains("store-went-back")));
+        await().ignoreExceptions()
+                .untilAsserted(() -> assertThat(statuses()).anyMatch(status -> status.contains("store-went-back")));
 
         finishLongTasks();
         assertThat(activity(plain.gate()).starts()).isOne();
@@ -232,7 +234,8 @@ class DatabaseDayIT {
 
     private LongTask submit(String name, Duration delay) {
         String gate = name + "-" + start;
-        String id = cluster.request(longTasks.size() % NODES, "POST", "/submit/" + name + "/" + gate + "/" + delay).join();
+        String id = cluster.request(longTasks.size() % NODES, "POST", "/submit/" + name + "/" + gate + "/" + delay)
+                .join();
         LongTask task = new LongTask(name, gate, id);
         longTasks.add(task);
         return task;
@@ -269,13 +272,17 @@ class DatabaseDayIT {
 
     private static List<String> statuses() {
         return IntStream.range(0, NODES)
-                .mapToObj(node -> cluster.request(node, "GET", "/actuator/ha/status").join())
+                .mapToObj(node ->
+                        cluster.request(node, "GET", "/actuator/ha/status").join())
                 .toList();
     }
 
     private static void awaitStep(String kind) {
         long now = System.nanoTime();
-        await().alias(kind).until(() -> Activity.of(HistoryReader.processes(DIRECTORY), kind, now).starts() > 0);
+        await().alias(kind)
+                .until(() -> Activity.of(HistoryReader.processes(DIRECTORY), kind, now)
+                                .starts()
+                        > 0);
     }
 
     private Activity activity(String kind) {
@@ -283,7 +290,8 @@ class DatabaseDayIT {
     }
 
     private static LedgerTable ledger() {
-        return new LedgerTable(cluster.primary().url() + "?user=" + cluster.primary().user());
+        return new LedgerTable(
+                cluster.primary().url() + "?user=" + cluster.primary().user());
     }
 
     private static ConditionFactory await() {

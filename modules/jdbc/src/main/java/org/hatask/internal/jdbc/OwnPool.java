@@ -106,10 +106,14 @@ final class OwnPool {
             pool.evictConnection(handle);
             return null;
         }
-        return new AcquiredConnection(entry.connection(), () -> release(handle), () -> {
-            entry.connection().discard();
-            pool.evictConnection(handle);
-        }, this::evictAll);
+        return new AcquiredConnection(
+                entry.connection(),
+                () -> release(handle),
+                () -> {
+                    entry.connection().discard();
+                    pool.evictConnection(handle);
+                },
+                this::evictAll);
     }
 
     private void release(Connection handle) {

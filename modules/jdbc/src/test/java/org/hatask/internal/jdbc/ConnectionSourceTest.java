@@ -96,7 +96,9 @@ class ConnectionSourceTest {
                 return connection.jdbc();
             });
 
-            pool.execute(TIMEOUT, first -> pool.execute(TIMEOUT, second -> assertThat(other).isIn(first.jdbc(), second.jdbc())));
+            pool.execute(
+                    TIMEOUT,
+                    first -> pool.execute(TIMEOUT, second -> assertThat(other).isIn(first.jdbc(), second.jdbc())));
         }
     }
 

@@ -10,6 +10,8 @@ import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.text.OneLine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the table of workers. A worker is active until its column {@code recover_after} is set. Thread-safe.
@@ -17,6 +19,8 @@ import org.hatask.internal.text.OneLine;
  * @param leaseConnections used only for a node's own lease, so that no other work delays a renewal
  */
 record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseConnections) {
+
+    private static final Logger log = LoggerFactory.getLogger(WorkerTable.class);
 
     private static final String ACTIVE = " WHERE cluster = {cluster} AND recover_after IS NULL";
     private static final String OF_NODE = " WHERE cluster = {cluster} AND incarnation = :incarnation";
@@ -33,6 +37,8 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
     private static final String SELECT_RENEWALS =
             "SELECT renewals FROM {workers} WHERE cluster = {cluster} AND id = :id";
     private static final String CONFIRM = "UPDATE {workers} SET server_id = :server" + ACTIVE + " AND id = :id";
+    private static final String SELECT_UNCONFIRMED =
+            "SELECT node_id FROM {workers}" + ACTIVE + " AND server_id <> {serverId}";
     private static final String EXPIRED = ACTIVE + " AND lease_until <= {now}";
     private static final String END_DEAD = END_NOW + OF_NODE + " AND (recover_after IS NULL OR recover_after > {now})";
     private static final String END_CUT_OFF =
@@ -73,6 +79,13 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
 
     void confirmClaims(String id, long serverId) {
         update(CONFIRM, Map.of("id", id, "server", serverId));
+        List<String> awaited = connections.query(SELECT_UNCONFIRMED, Map.of(), row -> OneLine.of(row.getString(1)));
+        if (!awaited.isEmpty()) {
+            log.warn(
+                    "The nodes {} have not confirmed their claims on this database server. No durable task starts until they "
+                            + "confirm or their leases end. Unless the database has just failed over or restarted, connect all nodes to the same server",
+                    awaited);
+        }
     }
 
     boolean hasExpiredLeases() {
