@@ -34,9 +34,10 @@ enum EndpointExposure {
                 .match(ID)) {
             return NONE;
         }
-        boolean hasConsole = environment.getProperty("ha.console.enabled", Boolean.class, false);
-        return HaDefaults.isEndpointExposedByDefault(environment) && !hasConsole ? OVERVIEW : FULL;
-    }
+        return HaDefaults.isEndpointExposedByDefault(environment) && !hasConsole(environment) ? OVERVIEW : FULL;
+}
+
+static boolean hasConsole(Environment environment) { return environment.getProperty("ha.console.enabled", Boolean.class, false); }
 
     /** Matches {@link #OVERVIEW}. */
     static final class OnOverview extends SpringBootCondition {

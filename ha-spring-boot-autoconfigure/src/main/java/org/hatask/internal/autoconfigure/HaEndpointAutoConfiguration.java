@@ -84,7 +84,7 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Returns whether {@link HaEndpointGuardConfiguration} matches paths exactly like the web stack that serves the
+     * Returns whether {@link ManagementConfigurations} matches paths exactly like the web stack that serves the
      * endpoints. This holds for WebFlux and Spring MVC, but not for Jersey, which serves the endpoints in a servlet
      * application without a {@code DispatcherServlet} bean.
      */

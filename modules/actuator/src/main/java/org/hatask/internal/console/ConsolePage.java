@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ClassPathResource;
+import org.springframework.util.ClassUtils;
 import org.springframework.web.util.HtmlUtils;
 
 /**
@@ -41,7 +42,9 @@ public final class ConsolePage {
             "Cache-Control",
             "no-cache");
 
-    private final String template;
+    private static final boolean HAS_SPRING_SECURITY = ClassUtils.isPresent("org.springframework.security.web.csrf.CsrfToken", ConsolePage.class.getClassLoader());
+
+private final String template;
     private final String endpoint;
     private final boolean acceptsCommands;
 
@@ -63,9 +66,8 @@ public final class ConsolePage {
         }
     }
 
-    boolean acceptsCommands() {
-        return acceptsCommands;
-    }
+    /** Returns whether to look up a CSRF token. Only commands need the token, and the lookup may create an HTTP session. */
+boolean needsToken() { return acceptsCommands && HAS_SPRING_SECURITY; }
 
     /**
      * Returns the HTML.

@@ -1,12 +1,12 @@
 package org.hatask.internal.console;
 
 import java.nio.charset.StandardCharsets;
-import java.util.function.Function;
 import org.hatask.internal.console.ConsolePage.CsrfHeader;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.http.server.reactive.ServerHttpResponse;
+import org.springframework.security.web.server.csrf.CsrfToken;
 import org.springframework.web.server.ServerWebExchange;
 import org.springframework.web.server.WebHandler;
 import reactor.core.publisher.Mono;
@@ -17,22 +17,13 @@ public final class ReactiveConsoleHandler implements WebHandler {
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
 
     private final ConsolePage page;
-    private final Function<ServerWebExchange, Mono<CsrfHeader>> csrfHeaderLookup;
-
-    /**
-     * Creates the handler.
-     *
-     * @param csrfHeaderLookup returns the header with the CSRF token of a request, or empty. Called only if
-     *     commands are enabled, because the call may create an HTTP session
-     */
-    public ReactiveConsoleHandler(ConsolePage page, Function<ServerWebExchange, Mono<CsrfHeader>> csrfHeaderLookup) {
-        this.page = page;
-        this.csrfHeaderLookup = csrfHeaderLookup;
+    
+public ReactiveConsoleHandler(ConsolePage page) { this.page = page;
     }
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange) {
-        Mono<CsrfHeader> token = page.acceptsCommands() ? csrfHeaderLookup.apply(exchange) : Mono.empty();
+        Mono<CsrfHeader> token = page.needsToken() ? csrfHeader(exchange) : Mono.empty();
         return token.map(page::html)
                 .switchIfEmpty(Mono.fromSupplier(() -> page.html(null)))
                 .flatMap(html -> write(exchange.getResponse(), html.getBytes(StandardCharsets.UTF_8)));
@@ -45,5 +36,12 @@ public final class ReactiveConsoleHandler implements WebHandler {
         ConsolePage.HEADERS.forEach(headers::set);
         DataBuffer body = response.bufferFactory().wrap(html);
         return response.writeWith(Mono.just(body));
+    }
+
+/** Reads the token of Spring Security, which is absent if CSRF protection is disabled. */
+    private static Mono<CsrfHeader> csrfHeader(ServerWebExchange exchange) {
+        return exchange.getAttribute(CsrfToken.class.getName()) instanceof Mono<?> token
+                ? token.map(value -> { CsrfToken known = (CsrfToken) value; return new CsrfHeader(known.getHeaderName(), known.getToken()); })
+                : Mono.empty();
     }
 }

@@ -15,8 +15,10 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.web.servlet.HandlerMapping;
 
 class HaConsoleConfigurationTest {
 
@@ -41,24 +43,23 @@ class HaConsoleConfigurationTest {
     private final WebApplicationContextRunner runner = new WebApplicationContextRunner()
             .withConfiguration(
                     AutoConfigurations.of(EndpointAutoConfiguration.class, WebEndpointAutoConfiguration.class))
-            .withUserConfiguration(Application.class, HaConsoleConfiguration.class)
+            .withUserConfiguration(Application.class, ManagementConfigurations.Mvc.class)
             .withPropertyValues("ha.console.enabled=true", "management.endpoints.web.exposure.include=ha");
 
-    private static String html(ConsolePage page) {
-        return page.html(null);
+    private static String html(ApplicationContext context) { return ManagementConfigurations.consolePage(context).html(null);
     }
 
     @Test
     void thereIsNoConsoleUnlessItIsWanted() {
         runner.withPropertyValues("ha.console.enabled=false")
-                .run(context -> assertThat(context).doesNotHaveBean(ConsolePage.class));
+                .run(context -> assertThat(context.getBeansOfType(HandlerMapping.class)).isEmpty());
     }
 
     @Test
     void thePageContainsTheEndpointPathAndTheReadOnlyFlag() {
         runner.withPropertyValues(
                         "management.endpoints.web.base-path=/ops", "management.endpoints.web.path-mapping.ha=cluster")
-                .run(context -> assertThat(html(context.getBean(ConsolePage.class)))
+                .run(context -> assertThat(html(context))
                         .contains(
                                 "name=\"ha-endpoint\" content=\"ops/cluster\"",
                                 "name=\"ha-commands\" content=\"false\"",
@@ -68,14 +69,14 @@ class HaConsoleConfigurationTest {
     @Test
     void commandsAreOfferedIfTheEndpointAcceptsThem() {
         runner.withPropertyValues("management.endpoint.ha.access=UNRESTRICTED")
-                .run(context -> assertThat(html(context.getBean(ConsolePage.class)))
+                .run(context -> assertThat(html(context))
                         .contains("name=\"ha-commands\" content=\"true\""));
     }
 
     @Test
     void anEndpointThatIsNotExposedIsNotNamed() {
         runner.withPropertyValues("management.endpoints.web.exposure.include=health")
-                .run(context -> assertThat(html(context.getBean(ConsolePage.class)))
+                .run(context -> assertThat(html(context))
                         .contains("name=\"ha-endpoint\" content=\"\""));
     }
 
@@ -99,7 +100,7 @@ class HaConsoleConfigurationTest {
     void aNativeImageContainsThePageAndItsFiles() {
         RuntimeHints hints = new RuntimeHints();
 
-        new HaConsoleConfiguration.Hints().registerHints(hints, null);
+        new ResourceHints().registerHints(hints, null);
 
         assertThat(RuntimeHintsPredicates.resource().forResource(ConsolePage.TEMPLATE))
                 .accepts(hints);

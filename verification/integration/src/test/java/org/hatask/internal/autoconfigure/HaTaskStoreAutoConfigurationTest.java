@@ -132,7 +132,7 @@ class HaTaskStoreAutoConfigurationTest {
     @Test
     void aNativeImageIncludesTheScripts() {
         RuntimeHints hints = new RuntimeHints();
-        new ScriptHints().registerHints(hints, null);
+        new ResourceHints().registerHints(hints, null);
         assertThat(RuntimeHintsPredicates.resource().forResource("org/hatask/jdbc/mysql/V1__ha_task.sql"))
                 .accepts(hints);
     }
