@@ -3,6 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
@@ -92,7 +93,7 @@ class ApplicationVariantsTest {
         assertThat(b.getBeanFactory().containsSingleton("desk")).isFalse();
         for (String name : b.getBeanFactory().getBeanDefinitionNames()) {
             if (name.matches("ha[A-Z].*")
-                    && !name.equals("haTaskStore")
+                    && !List.of("haTaskStore", "haJdbcStores").contains(name)
                     && b.getBeanFactory().getBeanDefinition(name).isSingleton()) {
                 assertThat(b.getBeanFactory().containsSingleton(name)).as(name).isTrue();
             }

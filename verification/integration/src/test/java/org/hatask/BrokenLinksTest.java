@@ -8,7 +8,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.hatask.LinklessApplication.Desk;
-import org.hatask.internal.autoconfigure.KeyDirectory;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -63,9 +62,8 @@ class BrokenLinksTest {
                                 "ha.node.id=worker",
                                 "spring.main.web-application-type=none",
                                 "management.endpoints.web.exposure.include=ha")
-                        .initializers(context -> context.getBeanFactory().addBeanPostProcessor(new KeyDirectory(home)))
-                        .run()) {
-            assertThat(home.resolve("cluster.key")).exists();
+                        .run("--user.home=" + home)) {
+            assertThat(home.resolve(".ha-task/cluster.key")).exists();
 
             for (ConfigurableApplicationContext node : List.of(worker, nodes.node("web"))) {
                 await().untilAsserted(() -> assertThat(status(node).toString())

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.time.Duration;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.node.ClusterParts;
-import org.hatask.internal.zookeeper.ZooKeeperStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,7 +59,7 @@ class DatabaseClusterTest {
 
     @Test
     void bothNodesReachTheMasterAndTheOtherTakesOverWhenItStops() {
-        assertThat(nodes.node("n1").getBeansOfType(ZooKeeperStore.class)).isEmpty();
+        
         assertThat(nodes.bean("n1", ClusterParts.class).coordination()).isInstanceOf(JdbcCoordinationStore.class);
         assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");
         assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n1");

@@ -39,7 +39,7 @@ import org.springframework.stereotype.Component;
 @HaClusterTest(
         nodes = 0,
         classes = DurableStopTest.Application.class,
-        properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
+        properties = {"ha.task-store.type=jdbc", "ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
 @Timeout(120)
 class DurableStopTest {
 

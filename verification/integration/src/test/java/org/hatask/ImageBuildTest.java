@@ -72,32 +72,19 @@ class ImageBuildTest {
     }
 
     @Test
-    void propertiesThatTheBuildHasFixedStopTheStart() {
-        JavaProcess node = run(application(AOT)
-                .environment(Map.of(
-                        "HA_COORDINATION_TYPE", "jdbc",
-                        "HA_ELECTION_CRASHTAKEOVER", "false",
-                        "HA_CONSOLE_ENABLED", "true",
-                        "MANAGEMENT_ENDPOINTS_WEB_EXPOSURE_INCLUDE", "health,ha")));
+    void theStoreIsSelectedAtRunTime() {
+JavaProcess node = run(application(AOT).environment(Map.of("HA_COORDINATION_TYPE", "jdbc", "HA_CONSOLE_ENABLED", "true")).arguments("--" + TestNodes.KEY));
 
-        assertThat(node.exitStatus()).isNotZero();
-        assertThat(node.log())
-                .contains(
-                        "APPLICATION FAILED TO START",
-                        "with other values for some of these properties",
-                        "ha.coordination.type",
-                        "ha.election.crash-takeover",
-                        "ha.console.enabled",
-                        "management.endpoints.web.exposure.include");
-        assertThat(home).isEmptyDirectory();
-    }
+assertThat(node.exitStatus()).as(node.logTail()).isZero();
+assertThat(node.log()).doesNotContain("ZooKeeper");
+assertThat(home).isEmptyDirectory();
+}
 
-    /** The properties differ from the build but select the same beans, so the next check gets its turn. */
     @Test
     void theDevelopmentServerStopsTheStartInAPod() {
         JavaProcess node = run(application(AOT)
                 .environment(POD)
-                .arguments("--ha.coordination.type=zookeeper", "--management.endpoints.web.exposure.include=info"));
+                );
 
         assertThat(node.exitStatus()).isNotZero();
         assertThat(node.log()).contains("runs on the cloud platform KUBERNETES and would use a development ZooKeeper");

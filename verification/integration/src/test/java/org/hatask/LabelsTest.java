@@ -13,7 +13,6 @@ import java.util.stream.IntStream;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
@@ -57,7 +56,6 @@ class LabelsTest {
     @EnableScheduling
     @ImportAutoConfiguration({
         HaEndpointAutoConfiguration.class,
-        HaLoneNodeAutoConfiguration.class,
         HaTaskStoreAutoConfiguration.class
     })
     @Import(Work.class)

@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
-import org.hatask.internal.autoconfigure.HaLoneNodeAutoConfiguration;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
 import org.hatask.internal.masteronly.InvalidMasterOnlyException;
@@ -61,7 +60,7 @@ class MasterOnlyLoneNodeTest {
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
-    @ImportAutoConfiguration({HaLoneNodeAutoConfiguration.class, HaFenceAutoConfiguration.class})
+    @ImportAutoConfiguration(HaFenceAutoConfiguration.class)
     @EnableScheduling
     @EnableAsync(proxyTargetClass = true)
     @EnableTransactionManagement

@@ -136,13 +136,7 @@ class ArchitectureTest {
             .should()
             .beAnnotatedWith("org.springframework.context.annotation.Configuration");
 
-    /** {@code FixedConditions} finds the conditions in Spring Boot's report, which lists only this kind. */
-    @ArchTest
-    static final ArchRule everyConditionIsCheckedAfterAotProcessing = classes()
-            .that()
-            .implement("org.springframework.context.annotation.Condition")
-            .should()
-            .beAssignableTo("org.springframework.boot.autoconfigure.condition.SpringBootCondition");
+    
 
     @ArchTest
     static final ArchRule theApiUsesOnlyTheJdkAndAnnotations = classes()

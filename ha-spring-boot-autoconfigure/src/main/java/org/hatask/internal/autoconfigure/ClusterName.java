@@ -4,27 +4,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.SpringBootConfiguration;
-import org.springframework.core.env.Environment;
+import org.springframework.context.ApplicationContext;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
  * The name of the cluster. Nodes with the same name and the same ZooKeeper or database form one cluster.
- *
- * @param value {@code ha.cluster}, else the application's name, else its main class. There is no constant default,
- *     so that unrelated applications do not form a cluster by accident
  */
-record ClusterName(String value) {
+final class ClusterName {
 
     private static final Logger log = LoggerFactory.getLogger(ClusterName.class);
 
-    static ClusterName of(HaProperties properties, Environment environment, ListableBeanFactory beans) {
+    private ClusterName() {}
+
+/**
+ * Returns {@code ha.cluster}, else the application's name, else its main class. There is no constant default, so that
+ * unrelated applications do not form a cluster by accident.
+ */
+static String of(HaProperties properties, ApplicationContext context) {
         String configured = properties.cluster();
         if (StringUtils.hasText(configured)) {
-            return new ClusterName(configured);
+            return configured;
         }
-        String application = environment.getProperty("spring.application.name");
-        String source = StringUtils.hasText(application) ? application : mainClass(beans);
+        String application = context.getEnvironment().getProperty("spring.application.name");
+        String source = StringUtils.hasText(application) ? application : mainClass(context);
         // Without the hash, all names of one length in a non-Latin script would become the same row of hyphens.
         String name = source.replaceAll("[^A-Za-z0-9._-]", "-")
                 + (source.matches("\\p{ASCII}*") ? "" : "-" + Integer.toHexString(source.hashCode()));
@@ -34,7 +37,7 @@ record ClusterName(String value) {
                             + "cluster name: '{}'",
                     name);
         }
-        return new ClusterName(name);
+        return name;
     }
 
     private static String mainClass(ListableBeanFactory beans) {

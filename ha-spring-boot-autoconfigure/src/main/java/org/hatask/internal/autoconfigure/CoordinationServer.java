@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.zookeeper.DevelopmentServer;
@@ -12,16 +13,19 @@ import org.hatask.internal.zookeeper.EnsemblePeer;
 import org.hatask.internal.zookeeper.EnsembleSettings;
 import org.hatask.internal.zookeeper.HostedServer;
 import org.hatask.internal.zookeeper.ServerLogin;
+import org.hatask.internal.zookeeper.ZooKeeperSettings;
+import org.hatask.internal.zookeeper.ZooKeeperStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.ApplicationContext;
 import org.springframework.util.StringUtils;
 
 /**
  * The ZooKeeper that this node uses. This is an external ensemble (a group of ZooKeeper servers), an embedded ensemble
  * whose servers run inside the application's nodes, or the <em>development server</em>: one embedded server that the
- * nodes of one machine share if nothing is configured. This record is a bean, so that Spring stops an embedded server
- * after all its clients.
+ * nodes of one machine share if nothing is configured. Only this record uses the module {@code ha-zookeeper}, which
+ * an application may exclude.
  *
  * @param connectString the addresses of the servers
  * @param own the {@code host:port} of the ensemble peer in this process, or null if there is none
@@ -39,7 +43,31 @@ record CoordinationServer(
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
 
-    private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
+    /** Creates the store, and starts an embedded server. No server starts if the cluster key is missing. */
+static ClusterAccess open(String cluster, HaProperties properties, ApplicationContext context) {
+HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
+CloudCheck cloud = new CloudCheck(properties, context.getEnvironment());
+CoordinationEndpoint endpoint = zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
+NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
+ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
+CoordinationServer server;
+if (zookeeper.isExternal()) { server = external(zookeeper, cluster, endpoint); }
+else if (zookeeper.embedded().ensemble().isEmpty()) { server = development(zookeeper, endpoint, keys); }
+else { server = ensemble(zookeeper, cluster, identity.id(), keys); }
+try {
+ZooKeeperStore store = new ZooKeeperStore(server.clientSettings(cluster, zookeeper));
+return new ClusterAccess(cluster, identity, keys, store, store, server, null);
+} catch (RuntimeException e) {
+server.close();
+throw e;
+}
+}
+
+private ZooKeeperSettings clientSettings(String cluster, HaProperties.ZooKeeperProperties zookeeper) {
+return new ZooKeeperSettings(cluster, connectString, zookeeper.sessionTimeout(), tickTime, zookeeper.connectionTimeout(), zookeeper.auth(), own, login);
+}
+
+private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
         String external = zookeeper.connectString();
         if (StringUtils.hasText(external)) {
             return external;
@@ -92,12 +120,18 @@ record CoordinationServer(
                 : DevelopmentServer.defaultDataDir(zookeeper.embedded().port());
     }
 
-    static CoordinationServer external(HaProperties.ZooKeeperProperties zookeeper, String connectString) {
-        return new CoordinationServer(connectString, null, null, zookeeper.tickTime(), null);
+    private static CoordinationServer external(HaProperties.ZooKeeperProperties zookeeper, String cluster, CoordinationEndpoint endpoint) {
+if (endpoint.isUnauthenticated()) {
+log.info(
+                        "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
+                                + " members and the master. Set ha.zookeeper.auth to prevent that", cluster, endpoint.address());
+}
+return new CoordinationServer(endpoint.address(), null, null, zookeeper.tickTime(), null);
     }
 
-    static CoordinationServer ensemble(
-            HaProperties.ZooKeeperProperties zookeeper, String nodeId, Path dataDir, ClusterKeys keys) {
+    private static CoordinationServer ensemble(HaProperties.ZooKeeperProperties zookeeper, String cluster, String nodeId, ClusterKeys keys) {
+Path configured = zookeeper.embedded().dataDir();
+Path dataDir = configured != null ? configured : CoordinationEndpoint.DEFAULT_DIRECTORY.resolve(Path.of(cluster, nodeId));
         EnsembleSettings ensemble = EnsembleSettings.parse(
                 zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
         String connectString = ensemble.connectString(nodeId);
@@ -109,7 +143,7 @@ record CoordinationServer(
         return new CoordinationServer(connectString, own, login, tick, peer);
     }
 
-    static CoordinationServer development(
+    private static CoordinationServer development(
             HaProperties.ZooKeeperProperties zookeeper, CoordinationEndpoint endpoint, ClusterKeys keys) {
         // Applications with different keys share this server, so the key file beside its data is accepted, too.
         List<byte[]> accepted = new ArrayList<>(keys.all());

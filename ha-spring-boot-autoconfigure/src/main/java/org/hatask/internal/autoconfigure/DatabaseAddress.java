@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -68,8 +69,8 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
      * address is not conclusive. Nodes on a single machine need no {@code ha.security.key}, so a configured key
      * ({@code hasKey}) indicates several machines.
      */
-    CoordinationEndpoint endpoint(boolean hasKey) {
+    CoordinationEndpoint endpoint(boolean hasKey, Path directory) {
         return new CoordinationEndpoint(
-                text, isOnThisMachine && !hasKey, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
+                text, isOnThisMachine && !hasKey, false, directory);
     }
 }

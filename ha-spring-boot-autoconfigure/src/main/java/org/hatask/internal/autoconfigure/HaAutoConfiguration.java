@@ -6,11 +6,8 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.HaCluster;
-import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.codec.KnownBeans;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreElection;
-import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
 import org.hatask.internal.durable.DurableSchedules;
 import org.hatask.internal.durable.DurableTasks;
@@ -32,13 +29,10 @@ import org.hatask.internal.intercept.LocalCacheWarning;
 import org.hatask.internal.intercept.TaskRegistrar;
 import org.hatask.internal.intercept.TestSupport;
 import org.hatask.internal.lifecycle.LocalCluster;
-import org.hatask.internal.link.ClusterKeys;
-import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.EngineSettings;
-import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.node.NodeLifecycle;
 import org.hatask.internal.node.ShutdownDeadline;
 import org.hatask.internal.node.WorkerKeepAlive;
@@ -177,22 +171,19 @@ public class HaAutoConfiguration {
         return new ShutdownDeadline(
                 context,
                 HaAutoConfiguration.class.getPackageName(),
-                List.of(TaskManager.class, TaskStore.class, Coordination.class, CoordinationServer.class));
+                List.of(TaskManager.class, TaskStore.class, ClusterAccess.class));
     }
 
     @Bean
     ClusterParts haClusterParts(
             HaProperties properties,
-            ClusterName name,
-            NodeIdentity identity,
-            Store store,
-            Coordination coordination,
+            ClusterAccess access,
             ConfigurableApplicationContext context) {
-        Duration connectWait = usesDatabase(properties) || store instanceof MemoryStore
+        Duration connectWait = access.server() == null
                 ? properties.coordination().sessionTimeout()
                 : properties.zookeeper().connectionTimeout();
         return new ClusterParts(
-                settings(properties, context), name.value(), identity, store, coordination, connectWait, context);
+                settings(properties, context), access.name(), access.identity(), access.store(), access.coordination(), connectWait, context);
     }
 
     private static boolean usesDatabase(HaProperties properties) {
@@ -231,8 +222,7 @@ public class HaAutoConfiguration {
     Engine haEngine(
             HaProperties properties,
             ClusterParts cluster,
-            ClusterKeys keys,
-            ObjectProvider<MemoryNetwork> network,
+            ClusterAccess access,
             HaTaskBeanPostProcessor processor,
             MasterComponents components,
             ConfigurableApplicationContext context) {
@@ -244,7 +234,7 @@ public class HaAutoConfiguration {
                 properties.limits(),
                 properties.durable().onFailure(),
                 tasks -> TaskPropertyCheck.check(context.getEnvironment(), tasks));
-        return new Engine(cluster, keys, network.getIfAvailable(), registrar, components, testSupport(beans), context);
+        return new Engine(cluster, access.keys(), access.network(), registrar, components, testSupport(beans), context);
     }
 
     @Bean
@@ -256,7 +246,7 @@ public class HaAutoConfiguration {
     @Bean
     TaskManager haTaskManager(
             HaProperties properties, ConfigurableListableBeanFactory beans, Engine engine, NodeLifecycle node) {
-        Supplier<TaskStore> store = beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
+        Supplier<TaskStore> store = properties.hasTaskStore() && beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
                 ? SingletonSupplier.of(() -> store(beans))
                 : null;
         return new TaskManager(

@@ -1,20 +1,16 @@
 package org.hatask.internal.autoconfigure;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Clock;
 import org.hatask.internal.actuator.CommandParameterCheck;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.actuator.HaOverviewExtension;
-import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.actuator.RecentEvents;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.TransactionalTasks;
-import org.hatask.internal.masteronly.MasterComponents;
-import org.hatask.internal.metrics.StatusMeters;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Supervisor;
@@ -29,7 +25,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
-import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -107,30 +102,16 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     HaReporter haReporter(
-            ClusterName name,
             HaProperties properties,
-            ClusterParts parts,
             Engine engine,
             RecentEvents events,
-            MasterComponents components,
+            
             TaskManager durable,
             ListableBeanFactory beans,
             Supervisor supervisor) {
         HaReporter reporter = new HaReporter(
-                name.value(),
-                Architectures.of(properties),
-                parts.state(),
-                parts.election(),
-                parts.coordination(),
-                engine::tasks,
-                engine.dispatcher(),
-                engine.executor(),
-                engine.transport(),
-                engine.reachability(),
-                engine.health(),
-                events,
-                components,
-                components::standbyStatus,
+                engine, Architectures.of(properties), events,
+                engine.components()::standbyStatus,
                 durable::status,
                 task -> beans.getBeanProvider(TaskStore.class).stream()
                         .anyMatch(store -> new TransactionalTasks(beans, store).includes(task)),
@@ -141,9 +122,8 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
-    HaHealth haHealth(
-            ClusterParts parts,
-            MasterComponents components,
+    HaHealth haHealth(ClusterParts parts, Engine engine,
+            
             HaReporter reporter,
             ObjectProvider<HaEndpoint> endpoint,
             Environment environment) {
@@ -153,7 +133,7 @@ public class HaEndpointAutoConfiguration {
                 parts.state(),
                 parts.election().mastership(),
                 parts.coordination(),
-                components::standbyStatus,
+                engine.components()::standbyStatus,
                 reporter,
                 detailed);
     }
@@ -163,14 +143,5 @@ public class HaEndpointAutoConfiguration {
         return new OutageLog(reporter);
     }
 
-    /** Publishes the cluster status as a metric. */
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(MeterRegistry.class)
-    static class StatusMetricsConfiguration {
-
-        @Bean
-        StatusMeters<HaReport.TaskCategory> haStatusMeters(HaReporter reporter) {
-            return new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns);
-        }
-    }
+    
 }

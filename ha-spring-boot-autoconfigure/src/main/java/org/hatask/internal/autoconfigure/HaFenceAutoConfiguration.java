@@ -6,7 +6,6 @@ import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.fence.TableFence;
 import org.hatask.spi.JdbcFence;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -14,9 +13,9 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
 
 /**
  * Configures the {@link JdbcFence} in the application's database. A fence rejects the writes of a former master, by
@@ -57,10 +56,9 @@ public class HaFenceAutoConfiguration {
             JdbcFence.Factory fenceFactory,
             DataSource dataSource,
             HaProperties properties,
-            Environment environment,
-            ListableBeanFactory beans) {
+            ApplicationContext context) {
         return fenceFactory.create(
-                dataSource, ClusterName.of(properties, environment, beans).value());
+                dataSource, ClusterName.of(properties, context));
     }
 
     private static long standaloneEpoch(@Nullable HaCluster cluster) {

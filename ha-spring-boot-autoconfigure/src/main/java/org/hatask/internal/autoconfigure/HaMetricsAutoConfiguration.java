@@ -2,16 +2,12 @@ package org.hatask.internal.autoconfigure;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.config.MeterFilter;
-import java.time.Clock;
+import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.internal.metrics.ClusterMeters;
 import org.hatask.internal.metrics.DurableMeters;
-import org.hatask.internal.metrics.ExecutorMeters;
-import org.hatask.internal.metrics.GroupMeters;
-import org.hatask.internal.metrics.PeerMeters;
+import org.hatask.internal.metrics.EngineMeters;
 import org.hatask.internal.metrics.TaskTimers;
-import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.tracing.TaskObservations;
 import org.springframework.beans.factory.ObjectProvider;
@@ -56,32 +52,7 @@ public class HaMetricsAutoConfiguration {
     }
 
     @Bean
-    ClusterMeters haClusterMeters(ClusterParts parts) {
-        ClusterMeters meters =
-                new ClusterMeters(parts.state(), parts.election(), parts.coordination(), Clock.systemUTC());
-        parts.state().addListener(meters);
-        return meters;
-    }
-
-    @Bean
-    GroupMeters haGroupMeters(ClusterParts parts) {
-        GroupMeters meters = new GroupMeters(parts.state()::view, parts.groups());
-        parts.state().addListener(meters);
-        return meters;
-    }
-
-    @Bean
-    PeerMeters haPeerMeters(ClusterParts parts, Engine engine) {
-        PeerMeters meters = new PeerMeters(parts.state()::view, engine.health(), engine.transport()::links);
-        parts.state().addListener(meters);
-        engine.transport().addReportListener(meters);
-        return meters;
-    }
-
-    @Bean
-    ExecutorMeters haExecutorMeters(Engine engine) {
-        return new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget());
-    }
+    EngineMeters haEngineMeters(Engine engine, ObjectProvider<HaReporter> reporter) { return new EngineMeters(engine, reporter.getIfAvailable()); }
 
     @Bean
     DurableMeters haDurableMeters(

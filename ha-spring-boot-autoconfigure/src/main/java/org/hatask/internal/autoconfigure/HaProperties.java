@@ -108,9 +108,7 @@ public record HaProperties(
                 "left out unless ha.topology=primary-backup, the only topology with standby nodes");
         if (taskStore.encrypt()) {
             require(
-                    taskStore.type() == null
-                            ? coordination.type() == CoordinationProperties.CoordinationType.JDBC
-                            : taskStore.type() == TaskStoreProperties.TaskStoreType.JDBC,
+                    hasTaskStore(taskStore, coordination),
                     "ha.task-store.encrypt",
                     true,
                     "left out with ha.task-store.type=none, which stores no tasks");
@@ -129,8 +127,15 @@ public record HaProperties(
         tasks = Map.copyOf(tasks);
     }
 
-    /**
-     * Returns the encryption of the JDBC task store. Only a configured key is used, never the generated key of the
+    boolean hasTaskStore() { return hasTaskStore(taskStore, coordination); }
+
+/** Returns whether tasks are stored. By default, nodes that coordinate through a database store their tasks there. */
+private static boolean hasTaskStore(TaskStoreProperties taskStore, CoordinationProperties coordination) {
+return taskStore.type() == null ? coordination.type() == CoordinationProperties.CoordinationType.JDBC : taskStore.type() == TaskStoreProperties.TaskStoreType.JDBC;
+}
+
+/**
+ * Returns the encryption of the JDBC task store. Only a configured key is used, never the generated key of the
      * {@link LocalKeyFile}.
      */
     Encryption taskEncryption() {
@@ -466,7 +471,7 @@ public record HaProperties(
 
         public EmbeddedProperties {
             ensemble = List.copyOf(ensemble);
-            if (!ensemble.isEmpty() && ZooKeeperConfigurations.isModulePresent()) {
+            if (!ensemble.isEmpty() && HaCoordinationAutoConfiguration.hasZooKeeperModule(HaProperties.class.getClassLoader())) {
                 // Parsed only to reject an invalid value early.
                 EnsembleSettings.parse(ensemble, remoteClients);
             }

@@ -26,7 +26,7 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
 
     private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
 
-    /** These properties control bean conditions, which would treat "off", "no" and "0" like "true". */
+    /** Only true and false are valid, because some of these properties are compared as text before they are bound. */
     private static final List<String> SWITCHES =
             List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
 

@@ -1,9 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
 import java.util.Map;
-import java.util.function.Supplier;
-import org.hatask.internal.coordination.memory.MemoryServer;
-import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.fence.TableFence;
 import org.hatask.spi.JdbcFence;
@@ -25,14 +22,13 @@ import org.springframework.core.env.MapPropertySource;
  * Lets a training run for class data sharing or the AOT cache ({@code spring.context.exit=onRefresh}) succeed while an
  * image is built: without secrets, without a store, and without writing a file. Spring ends such a run after it has
  * created the beans, and before the node joins.
- *
- * <p>This class replaces bean definitions, because {@code ha.enabled=false} has no effect after ahead-of-time processing.
  */
 final class TrainingRun implements ApplicationContextInitializer<ConfigurableApplicationContext> {
 
     private static final Logger log = LoggerFactory.getLogger(TrainingRun.class);
 
     private static final String NAME = "training";
+private static final String FENCE_FACTORY = "haFenceFactory";
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
@@ -42,51 +38,19 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
         }
         log.info("This is a training run (spring.context.exit=onRefresh): HA Task uses no store and no cluster key");
         // The application's values of these properties often refer to variables that exist only in the deployment.
-        Map<String, Object> properties = Map.of(
-                "ha.security.key", LocalKeyFile.newKey(),
-                "ha.security.accepted-keys", "",
-                "ha.zookeeper.auth", NAME + ":" + NAME,
-                "ha.zookeeper.embedded.ensemble", "",
-                "ha.node.id", NAME,
-                "ha.node.host", "127.0.0.1",
-                "ha.node.port", "",
-                "ha.task-store.encrypt", "false",
-                "ha.task-store.accept-unencrypted", "false");
+        Map<String, Object> properties = Map.ofEntries(
+Map.entry("ha.enabled", "false"), Map.entry("ha.task-store.type", "none"),Map.entry("ha.security.key", LocalKeyFile.newKey()),Map.entry("ha.security.accepted-keys", ""),Map.entry("ha.zookeeper.auth", NAME + ":" + NAME),Map.entry("ha.zookeeper.embedded.ensemble", ""),Map.entry("ha.node.id", NAME),Map.entry("ha.node.host", "127.0.0.1"),Map.entry("ha.node.port", ""),Map.entry("ha.task-store.encrypt", "false"),Map.entry("ha.task-store.accept-unencrypted", "false"));
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("ha-training-run", properties));
-        context.addBeanFactoryPostProcessor(TrainingRun::replaceStores);
+        context.addBeanFactoryPostProcessor(TrainingRun::replaceFences);
     }
 
-    private static void replaceStores(ConfigurableListableBeanFactory beans) {
-        BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
-        remove(registry, "haCoordinationServer");
-        replace(
-                registry,
-                "haCoordinationEndpoint",
-                CoordinationEndpoint.class,
-                () -> new CoordinationEndpoint(NAME, true, false, CoordinationEndpoint.DEFAULT_DIRECTORY));
-        replace(registry, "haCoordinationStore", MemoryStore.class, () -> new MemoryStore(NAME, new MemoryServer()));
-        remove(registry, HaTaskStoreAutoConfiguration.STORE_BEAN);
-        // The proxy hides InitializingBean, through which a fence checks its table.
-        replace(
-                registry,
-                "haFenceFactory",
-                JdbcFence.Factory.class,
-                () -> (dataSource, name) -> ProxyFactory.getProxy(
-                        JdbcFence.class,
-                        new SingletonTargetSource(new TableFence(dataSource, new Schema("ha_", false), name, null))));
-    }
-
-    private static <T> void replace(BeanDefinitionRegistry registry, String name, Class<T> type, Supplier<T> bean) {
-        if (remove(registry, name)) {
-            registry.registerBeanDefinition(name, new RootBeanDefinition(type, bean));
-        }
-    }
-
-    private static boolean remove(BeanDefinitionRegistry registry, String name) {
-        boolean exists = registry.containsBeanDefinition(name);
-        if (exists) {
-            registry.removeBeanDefinition(name);
-        }
-        return exists;
-    }
+    /** Hides {@code InitializingBean}, through which a fence checks its table, behind a proxy. */
+private static void replaceFences(ConfigurableListableBeanFactory beans) {
+JdbcFence.Factory factory = (dataSource, name) -> ProxyFactory.getProxy(JdbcFence.class, new SingletonTargetSource(new TableFence(dataSource, new Schema("ha_", false), name, null)));
+BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
+if (registry.containsBeanDefinition(FENCE_FACTORY)) {
+registry.removeBeanDefinition(FENCE_FACTORY);
+registry.registerBeanDefinition(FENCE_FACTORY, new RootBeanDefinition(JdbcFence.Factory.class, () -> factory));
+}
+}
 }

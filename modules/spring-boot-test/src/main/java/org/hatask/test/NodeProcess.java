@@ -46,7 +46,7 @@ final class NodeProcess {
         this.id = id;
         this.context = context;
         this.taskStore = taskStore;
-        this.coordinationStore = context.getBean(MemoryStore.class);
+        this.coordinationStore = (MemoryStore) context.getBean(ClusterParts.class).coordination();
         this.networkPort = Objects.requireNonNull(context.getBean(Engine.class).memoryPort());
     }
 

@@ -31,10 +31,10 @@ import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.failure.NodeHealth;
-import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.Reachability;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.masteronly.StandbyStatus;
+import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Supervisor;
 import org.jspecify.annotations.Nullable;
 
@@ -66,39 +66,26 @@ public final class HaReporter {
     private final Supplier<@Nullable DurableStatus> durable;
     private final Predicate<TaskDefinition> commitsWithStore;
 
-    public HaReporter(
-            String clusterName,
-            HaReport.Architecture architecture,
-            ClusterState cluster,
-            MasterElection election,
-            Coordination coordination,
-            Supplier<TaskRegistry> registry,
-            Dispatcher dispatcher,
-            TaskExecutor executor,
-            LinkTransport transport,
-            Reachability reachability,
-            NodeHealth health,
-            RecentEvents events,
-            MasterComponents components,
+    public HaReporter(Engine engine, HaReport.Architecture architecture, RecentEvents events,
             Supplier<@Nullable StandbyStatus> standby,
             Supplier<@Nullable DurableStatus> durable,
             Predicate<TaskDefinition> commitsWithStore,
             Supervisor supervisor,
             Clock clock) {
-        this.clusterName = clusterName;
+        this.clusterName = engine.cluster().name();
         this.architecture = architecture;
-        this.cluster = cluster;
-        this.election = election;
-        this.coordination = coordination;
-        this.registry = registry;
-        this.dispatcher = dispatcher;
-        this.executor = executor;
-        this.health = health;
-        this.reachability = reachability;
-        this.members = new MemberReporter(registry, transport, health);
-        this.poller = new StatisticsPoller(transport::poll, System::nanoTime);
+        this.cluster = engine.cluster().state();
+        this.election = engine.cluster().election();
+        this.coordination = engine.cluster().coordination();
+        this.registry = engine::tasks;
+        this.dispatcher = engine.dispatcher();
+        this.executor = engine.executor();
+        this.health = engine.health();
+        this.reachability = engine.reachability();
+        this.members = new MemberReporter(registry, engine.transport(), health);
+        this.poller = new StatisticsPoller(engine.transport()::poll, System::nanoTime);
         this.events = events;
-        this.components = components;
+        this.components = engine.components();
         this.standby = standby;
         this.durable = durable;
         this.commitsWithStore = commitsWithStore;

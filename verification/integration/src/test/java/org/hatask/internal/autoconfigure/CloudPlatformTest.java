@@ -30,7 +30,6 @@ class CloudPlatformTest {
                         HaAutoConfiguration.class,
                         HaCoordinationAutoConfiguration.class,
                         HaLinkAutoConfiguration.class,
-                        HaLoneNodeAutoConfiguration.class,
                         HaTaskStoreAutoConfiguration.class))
                 .withPropertyValues(
                         "ha.zookeeper.embedded.port=" + FreePorts.one(), "ha.zookeeper.embedded.data-dir=" + directory);

@@ -9,7 +9,6 @@ import org.hatask.Boot;
 import org.hatask.TestNodes;
 import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
 import org.hatask.internal.node.Engine;
-import org.hatask.internal.node.NodeIdentity;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -176,7 +175,7 @@ class CoexistenceTest {
                             TestNodes.KEY,
                             "spring.cloud.inetutils.ignored-interfaces=.*",
                             "spring.cloud.inetutils.default-ip-address=10.9.8.7")
-                    .run(context -> assertThat(context.getBean(NodeIdentity.class)
+                    .run(context -> assertThat(context.getBean(ClusterAccess.class).identity()
                                     .provisional()
                                     .uri())
                             .hasHost(addresses.findFirstNonLoopbackHostInfo().getIpAddress()));
@@ -188,10 +187,10 @@ class CoexistenceTest {
         WebApplicationContextRunner east = withStarter.withPropertyValues("spring.cloud.loadbalancer.zone=east");
 
         east.run(context -> assertThat(
-                        context.getBean(NodeIdentity.class).provisional().zone())
+                        context.getBean(ClusterAccess.class).identity().provisional().zone())
                 .isEqualTo("east"));
         east.withPropertyValues("ha.node.zone=west").run(context -> assertThat(
-                        context.getBean(NodeIdentity.class).provisional().zone())
+                        context.getBean(ClusterAccess.class).identity().provisional().zone())
                 .isEqualTo("west"));
     }
 

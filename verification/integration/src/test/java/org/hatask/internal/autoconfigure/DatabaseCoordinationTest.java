@@ -58,8 +58,8 @@ class DatabaseCoordinationTest {
                 .withPropertyValues(TestNodes.KEY)
                 .withClassLoader(new FilteredClassLoader("org.apache.zookeeper", "org.apache.curator"))
                 .run(context -> {
-                    assertThat(context).hasNotFailed().hasSingleBean(JdbcCoordinationStore.class);
-                    assertThat(context).doesNotHaveBean(CoordinationServer.class);
+                    assertThat(context.getBean(ClusterAccess.class).store()).isInstanceOf(JdbcCoordinationStore.class);
+                    assertThat(context.getBean(ClusterAccess.class).server()).isNull();
                     assertThat(context.getBean(ClusterParts.class)
                                     .coordination()
                                     .status()

@@ -134,7 +134,7 @@ class HaAutoConfigurationTest {
 
     @Test
     void whenDisabledTheApplicationIsASingleNodeCluster() {
-        runner.withConfiguration(AutoConfigurations.of(HaLoneNodeAutoConfiguration.class))
+        runner
                 .withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")
                 .run(context -> {
@@ -531,7 +531,7 @@ class HaAutoConfigurationTest {
     void anApplicationWithoutANameHasAClusterOfItsOwn() {
         runner.withUserConfiguration(Shop.class)
                 .withPropertyValues("ha.cluster=", "spring.application.name=")
-                .run(context -> assertThat(context.getBean(ClusterName.class).value())
+                .run(context -> assertThat(context.getBean(ClusterAccess.class).name())
                         .isEqualTo("org.hatask.internal.autoconfigure.HaAutoConfigurationTest-Shop"));
     }
 
@@ -540,7 +540,7 @@ class HaAutoConfigurationTest {
         List<String> names = new ArrayList<>();
         for (String application : List.of("заказ", "склад")) {
             runner.withPropertyValues("ha.cluster=", "spring.application.name=" + application)
-                    .run(context -> names.add(context.getBean(ClusterName.class).value()));
+                    .run(context -> names.add(context.getBean(ClusterAccess.class).name()));
         }
         assertThat(names).hasSize(2).doesNotHaveDuplicates();
     }

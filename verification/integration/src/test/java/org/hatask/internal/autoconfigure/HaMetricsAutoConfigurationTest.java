@@ -19,7 +19,7 @@ import org.hatask.TaskState;
 import org.hatask.TestNodes;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.internal.metrics.ClusterMeters;
+import org.hatask.internal.metrics.EngineMeters;
 import org.hatask.internal.metrics.TaskTimers;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -144,7 +144,7 @@ public class HaMetricsAutoConfigurationTest {
         ENGINE.run(context -> assertThat(context)
                 .hasNotFailed()
                 .doesNotHaveBean(TaskObserver.class)
-                .doesNotHaveBean(ClusterMeters.class));
+                .doesNotHaveBean(EngineMeters.class));
     }
 
     @Test

@@ -180,7 +180,7 @@ class HaStandbyAutoConfigurationTest {
 
     @Test
     void switchedOffMarkedBeansExistFromTheStart() {
-        cold.withConfiguration(AutoConfigurations.of(HaLoneNodeAutoConfiguration.class))
+        cold
                 .withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")
                 .run(context -> {

@@ -101,13 +101,13 @@ class HaTaskStoreAutoConfigurationTest {
                         return getConnection();
                     }
                 })
-                .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(TaskStore.class));
+                .run(context -> assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
     }
 
     @Test
     void anApplicationStartsWithoutSpringJdbc() {
         bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
-                .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(TaskStore.class));
+                .run(context -> assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
     }
 
     @Test

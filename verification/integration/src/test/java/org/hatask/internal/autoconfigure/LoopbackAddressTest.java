@@ -34,7 +34,7 @@ class LoopbackAddressTest {
             context.refresh();
             NodeIdentity identity = new NodeIdentity(
                     new HaProperties.NodeProperties("behind-proxy", host, null, null, true, true, 1, null, Set.of()),
-                    DatabaseAddress.of(url).endpoint(false),
+                    DatabaseAddress.of(url).endpoint(false, CoordinationEndpoint.DEFAULT_DIRECTORY),
                     context);
 
             identity.warnAboutDefaults(identity.provisional(), false);
