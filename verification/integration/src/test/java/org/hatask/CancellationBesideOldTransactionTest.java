@@ -22,7 +22,10 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.stereotype.Component;
 
-@HaClusterTest(classes = CancellationBesideOldTransactionTest.Application.class, nodes = 1, properties = "ha.task-store.type=jdbc")
+@HaClusterTest(
+        classes = CancellationBesideOldTransactionTest.Application.class,
+        nodes = 1,
+        properties = "ha.task-store.type=jdbc")
 class CancellationBesideOldTransactionTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

@@ -59,7 +59,7 @@ class DatabaseClusterTest {
 
     @Test
     void bothNodesReachTheMasterAndTheOtherTakesOverWhenItStops() {
-        
+
         assertThat(nodes.bean("n1", ClusterParts.class).coordination()).isInstanceOf(JdbcCoordinationStore.class);
         assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");
         assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n1");

@@ -32,7 +32,12 @@ import org.springframework.stereotype.Component;
 @HaClusterTest(
         nodes = 2,
         classes = DurableStartTest.Application.class,
-        properties = {"ha.task-store.type=jdbc", "ha.durable.poll-interval=50ms", "ha.durable.lease=30s", "ha.durable.concurrency=1"})
+        properties = {
+            "ha.task-store.type=jdbc",
+            "ha.durable.poll-interval=50ms",
+            "ha.durable.lease=30s",
+            "ha.durable.concurrency=1"
+        })
 @Timeout(120)
 class DurableStartTest {
 

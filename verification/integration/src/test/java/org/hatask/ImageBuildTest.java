@@ -73,18 +73,18 @@ class ImageBuildTest {
 
     @Test
     void theStoreIsSelectedAtRunTime() {
-JavaProcess node = run(application(AOT).environment(Map.of("HA_COORDINATION_TYPE", "jdbc", "HA_CONSOLE_ENABLED", "true")).arguments("--" + TestNodes.KEY));
+        JavaProcess node = run(application(AOT)
+                .environment(Map.of("HA_COORDINATION_TYPE", "jdbc", "HA_CONSOLE_ENABLED", "true"))
+                .arguments("--" + TestNodes.KEY));
 
-assertThat(node.exitStatus()).as(node.logTail()).isZero();
-assertThat(node.log()).doesNotContain("ZooKeeper");
-assertThat(home).isEmptyDirectory();
-}
+        assertThat(node.exitStatus()).as(node.logTail()).isZero();
+        assertThat(node.log()).doesNotContain("ZooKeeper");
+        assertThat(home).isEmptyDirectory();
+    }
 
     @Test
     void theDevelopmentServerStopsTheStartInAPod() {
-        JavaProcess node = run(application(AOT)
-                .environment(POD)
-                );
+        JavaProcess node = run(application(AOT).environment(POD));
 
         assertThat(node.exitStatus()).isNotZero();
         assertThat(node.log()).contains("runs on the cloud platform KUBERNETES and would use a development ZooKeeper");

@@ -54,10 +54,7 @@ class LabelsTest {
     @EngineAlone
     @Boot.ImportDataSource
     @EnableScheduling
-    @ImportAutoConfiguration({
-        HaEndpointAutoConfiguration.class,
-        HaTaskStoreAutoConfiguration.class
-    })
+    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     @Import(Work.class)
     static class Application {
         @Bean

@@ -136,8 +136,6 @@ class ArchitectureTest {
             .should()
             .beAnnotatedWith("org.springframework.context.annotation.Configuration");
 
-    
-
     @ArchTest
     static final ArchRule theApiUsesOnlyTheJdkAndAnnotations = classes()
             .that()

@@ -15,17 +15,27 @@ import org.jspecify.annotations.Nullable;
  * @param server the ZooKeeper that the store uses; null for other stores
  * @param network replaces the sockets of a standalone node and of the test kit; null for other nodes
  */
-record ClusterAccess(String name, NodeIdentity identity, ClusterKeys keys, Store store, Coordination coordination, @Nullable CoordinationServer server, @Nullable MemoryNetwork network) implements AutoCloseable, Supervised {
+record ClusterAccess(
+        String name,
+        NodeIdentity identity,
+        ClusterKeys keys,
+        Store store,
+        Coordination coordination,
+        @Nullable CoordinationServer server,
+        @Nullable MemoryNetwork network)
+        implements AutoCloseable, Supervised {
 
-@Override
-public @Nullable String check() {
-String failure = server == null ? null : server.check();
-return failure == null && store instanceof Supervised client ? client.check() : failure;
-}
+    @Override
+    public @Nullable String check() {
+        String failure = server == null ? null : server.check();
+        return failure == null && store instanceof Supervised client ? client.check() : failure;
+    }
 
-/** Stops an embedded server only after its client. */
-@Override
-public void close() {
-try (server) { coordination.close(); }
-}
+    /** Stops an embedded server only after its client. */
+    @Override
+    public void close() {
+        try (server) {
+            coordination.close();
+        }
+    }
 }

@@ -17,11 +17,11 @@ final class ClusterName {
 
     private ClusterName() {}
 
-/**
- * Returns {@code ha.cluster}, else the application's name, else its main class. There is no constant default, so that
- * unrelated applications do not form a cluster by accident.
- */
-static String of(HaProperties properties, ApplicationContext context) {
+    /**
+     * Returns {@code ha.cluster}, else the application's name, else its main class. There is no constant default, so that
+     * unrelated applications do not form a cluster by accident.
+     */
+    static String of(HaProperties properties, ApplicationContext context) {
         String configured = properties.cluster();
         if (StringUtils.hasText(configured)) {
             return configured;

@@ -44,30 +44,43 @@ record CoordinationServer(
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
 
     /** Creates the store, and starts an embedded server. No server starts if the cluster key is missing. */
-static ClusterAccess open(String cluster, HaProperties properties, ApplicationContext context) {
-HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
-CloudCheck cloud = new CloudCheck(properties, context.getEnvironment());
-CoordinationEndpoint endpoint = zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
-NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
-ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
-CoordinationServer server;
-if (zookeeper.isExternal()) { server = external(zookeeper, cluster, endpoint); }
-else if (zookeeper.embedded().ensemble().isEmpty()) { server = development(zookeeper, endpoint, keys); }
-else { server = ensemble(zookeeper, cluster, identity.id(), keys); }
-try {
-ZooKeeperStore store = new ZooKeeperStore(server.clientSettings(cluster, zookeeper));
-return new ClusterAccess(cluster, identity, keys, store, store, server, null);
-} catch (RuntimeException e) {
-server.close();
-throw e;
-}
-}
+    static ClusterAccess open(String cluster, HaProperties properties, ApplicationContext context) {
+        HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
+        CloudCheck cloud = new CloudCheck(properties, context.getEnvironment());
+        CoordinationEndpoint endpoint =
+                zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
+        NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
+        ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
+        CoordinationServer server;
+        if (zookeeper.isExternal()) {
+            server = external(zookeeper, cluster, endpoint);
+        } else if (zookeeper.embedded().ensemble().isEmpty()) {
+            server = development(zookeeper, endpoint, keys);
+        } else {
+            server = ensemble(zookeeper, cluster, identity.id(), keys);
+        }
+        try {
+            ZooKeeperStore store = new ZooKeeperStore(server.clientSettings(cluster, zookeeper));
+            return new ClusterAccess(cluster, identity, keys, store, store, server, null);
+        } catch (RuntimeException e) {
+            server.close();
+            throw e;
+        }
+    }
 
-private ZooKeeperSettings clientSettings(String cluster, HaProperties.ZooKeeperProperties zookeeper) {
-return new ZooKeeperSettings(cluster, connectString, zookeeper.sessionTimeout(), tickTime, zookeeper.connectionTimeout(), zookeeper.auth(), own, login);
-}
+    private ZooKeeperSettings clientSettings(String cluster, HaProperties.ZooKeeperProperties zookeeper) {
+        return new ZooKeeperSettings(
+                cluster,
+                connectString,
+                zookeeper.sessionTimeout(),
+                tickTime,
+                zookeeper.connectionTimeout(),
+                zookeeper.auth(),
+                own,
+                login);
+    }
 
-private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
+    private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
         String external = zookeeper.connectString();
         if (StringUtils.hasText(external)) {
             return external;
@@ -120,18 +133,24 @@ private static String connectString(HaProperties.ZooKeeperProperties zookeeper) 
                 : DevelopmentServer.defaultDataDir(zookeeper.embedded().port());
     }
 
-    private static CoordinationServer external(HaProperties.ZooKeeperProperties zookeeper, String cluster, CoordinationEndpoint endpoint) {
-if (endpoint.isUnauthenticated()) {
-log.info(
-                        "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
-                                + " members and the master. Set ha.zookeeper.auth to prevent that", cluster, endpoint.address());
-}
-return new CoordinationServer(endpoint.address(), null, null, zookeeper.tickTime(), null);
+    private static CoordinationServer external(
+            HaProperties.ZooKeeperProperties zookeeper, String cluster, CoordinationEndpoint endpoint) {
+        if (endpoint.isUnauthenticated()) {
+            log.info(
+                    "[{}] no ha.zookeeper.auth is set. Any client that reaches ZooKeeper at {} can change the"
+                            + " members and the master. Set ha.zookeeper.auth to prevent that",
+                    cluster,
+                    endpoint.address());
+        }
+        return new CoordinationServer(endpoint.address(), null, null, zookeeper.tickTime(), null);
     }
 
-    private static CoordinationServer ensemble(HaProperties.ZooKeeperProperties zookeeper, String cluster, String nodeId, ClusterKeys keys) {
-Path configured = zookeeper.embedded().dataDir();
-Path dataDir = configured != null ? configured : CoordinationEndpoint.DEFAULT_DIRECTORY.resolve(Path.of(cluster, nodeId));
+    private static CoordinationServer ensemble(
+            HaProperties.ZooKeeperProperties zookeeper, String cluster, String nodeId, ClusterKeys keys) {
+        Path configured = zookeeper.embedded().dataDir();
+        Path dataDir = configured != null
+                ? configured
+                : CoordinationEndpoint.DEFAULT_DIRECTORY.resolve(Path.of(cluster, nodeId));
         EnsembleSettings ensemble = EnsembleSettings.parse(
                 zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
         String connectString = ensemble.connectString(nodeId);

@@ -70,7 +70,6 @@ record DatabaseAddress(String text, boolean isOnThisMachine) {
      * ({@code hasKey}) indicates several machines.
      */
     CoordinationEndpoint endpoint(boolean hasKey, Path directory) {
-        return new CoordinationEndpoint(
-                text, isOnThisMachine && !hasKey, false, directory);
+        return new CoordinationEndpoint(text, isOnThisMachine && !hasKey, false, directory);
     }
 }

@@ -35,9 +35,11 @@ enum EndpointExposure {
             return NONE;
         }
         return HaDefaults.isEndpointExposedByDefault(environment) && !hasConsole(environment) ? OVERVIEW : FULL;
-}
+    }
 
-static boolean hasConsole(Environment environment) { return environment.getProperty("ha.console.enabled", Boolean.class, false); }
+    static boolean hasConsole(Environment environment) {
+        return environment.getProperty("ha.console.enabled", Boolean.class, false);
+    }
 
     /** Matches {@link #OVERVIEW}. */
     static final class OnOverview extends SpringBootCondition {

@@ -175,15 +175,18 @@ public class HaAutoConfiguration {
     }
 
     @Bean
-    ClusterParts haClusterParts(
-            HaProperties properties,
-            ClusterAccess access,
-            ConfigurableApplicationContext context) {
+    ClusterParts haClusterParts(HaProperties properties, ClusterAccess access, ConfigurableApplicationContext context) {
         Duration connectWait = access.server() == null
                 ? properties.coordination().sessionTimeout()
                 : properties.zookeeper().connectionTimeout();
         return new ClusterParts(
-                settings(properties, context), access.name(), access.identity(), access.store(), access.coordination(), connectWait, context);
+                settings(properties, context),
+                access.name(),
+                access.identity(),
+                access.store(),
+                access.coordination(),
+                connectWait,
+                context);
     }
 
     private static boolean usesDatabase(HaProperties properties) {
@@ -246,9 +249,10 @@ public class HaAutoConfiguration {
     @Bean
     TaskManager haTaskManager(
             HaProperties properties, ConfigurableListableBeanFactory beans, Engine engine, NodeLifecycle node) {
-        Supplier<TaskStore> store = properties.hasTaskStore() && beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
-                ? SingletonSupplier.of(() -> store(beans))
-                : null;
+        Supplier<TaskStore> store =
+                properties.hasTaskStore() && beans.containsBean(HaTaskStoreAutoConfiguration.STORE_BEAN)
+                        ? SingletonSupplier.of(() -> store(beans))
+                        : null;
         return new TaskManager(
                 store,
                 () -> workerSettings(properties.durable(), engine.executor(), engine.tasks(), beans),

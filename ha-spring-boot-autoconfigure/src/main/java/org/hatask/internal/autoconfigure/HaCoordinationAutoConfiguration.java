@@ -24,35 +24,38 @@ import org.springframework.util.ClassUtils;
 @Import(JdbcStores.Declaration.class)
 public class HaCoordinationAutoConfiguration {
 
-/** Selects the store without bean conditions, which Spring AOT would fix at build time. */
-@Bean
-ClusterAccess haClusterAccess(HaProperties properties, ApplicationContext context) {
-String cluster = ClusterName.of(properties, context);
-if (!properties.enabled() || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null) {
-return inMemory(cluster, properties, context);
-}
-if (properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.JDBC) {
-return JdbcStores.require("ha.coordination.type", context).coordination(cluster);
-}
-if (!hasZooKeeperModule(context.getClassLoader())) { throw new MissingModuleException(); }
-return CoordinationServer.open(cluster, properties, context);
-}
+    /** Selects the store without bean conditions, which Spring AOT would fix at build time. */
+    @Bean
+    ClusterAccess haClusterAccess(HaProperties properties, ApplicationContext context) {
+        String cluster = ClusterName.of(properties, context);
+        if (!properties.enabled() || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null) {
+            return inMemory(cluster, properties, context);
+        }
+        if (properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.JDBC) {
+            return JdbcStores.require("ha.coordination.type", context).coordination(cluster);
+        }
+        if (!hasZooKeeperModule(context.getClassLoader())) {
+            throw new MissingModuleException();
+        }
+        return CoordinationServer.open(cluster, properties, context);
+    }
 
-/** Keeps the node out of any real cluster. The nodes of the test kit share their server and their network as beans. */
-private static ClusterAccess inMemory(String cluster, HaProperties properties, ApplicationContext context) {
-MemoryServer server = context.getBeanProvider(MemoryServer.class).getIfAvailable(MemoryServer::new);
-MemoryNetwork network = context.getBeanProvider(MemoryNetwork.class).getIfAvailable(MemoryNetwork::new);
-MemoryStore store = new MemoryStore(cluster, server);
-CoordinationEndpoint endpoint = new CoordinationEndpoint(store.name(), true, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
-NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
-return new ClusterAccess(cluster, identity, network.keys(), store, store, null, network);
-}
+    /** Keeps the node out of any real cluster. The nodes of the test kit share their server and their network as beans. */
+    private static ClusterAccess inMemory(String cluster, HaProperties properties, ApplicationContext context) {
+        MemoryServer server = context.getBeanProvider(MemoryServer.class).getIfAvailable(MemoryServer::new);
+        MemoryNetwork network = context.getBeanProvider(MemoryNetwork.class).getIfAvailable(MemoryNetwork::new);
+        MemoryStore store = new MemoryStore(cluster, server);
+        CoordinationEndpoint endpoint =
+                new CoordinationEndpoint(store.name(), true, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
+        NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
+        return new ClusterAccess(cluster, identity, network.keys(), store, store, null, network);
+    }
 
-static boolean hasZooKeeperModule(@Nullable ClassLoader loader) {
-return ClassUtils.isPresent("org.hatask.internal.zookeeper.ZooKeeperStore", loader);
-}
+    static boolean hasZooKeeperModule(@Nullable ClassLoader loader) {
+        return ClassUtils.isPresent("org.hatask.internal.zookeeper.ZooKeeperStore", loader);
+    }
 
-private static final class MissingModuleException extends HaException {
+    private static final class MissingModuleException extends HaException {
 
         MissingModuleException() {
             super(

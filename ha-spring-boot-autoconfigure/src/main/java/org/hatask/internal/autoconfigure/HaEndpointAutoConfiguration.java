@@ -105,12 +105,13 @@ public class HaEndpointAutoConfiguration {
             HaProperties properties,
             Engine engine,
             RecentEvents events,
-            
             TaskManager durable,
             ListableBeanFactory beans,
             Supervisor supervisor) {
         HaReporter reporter = new HaReporter(
-                engine, Architectures.of(properties), events,
+                engine,
+                Architectures.of(properties),
+                events,
                 engine.components()::standbyStatus,
                 durable::status,
                 task -> beans.getBeanProvider(TaskStore.class).stream()
@@ -122,8 +123,9 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
-    HaHealth haHealth(ClusterParts parts, Engine engine,
-            
+    HaHealth haHealth(
+            ClusterParts parts,
+            Engine engine,
             HaReporter reporter,
             ObjectProvider<HaEndpoint> endpoint,
             Environment environment) {
@@ -142,6 +144,4 @@ public class HaEndpointAutoConfiguration {
     OutageLog haOutageLog(HaReporter reporter) {
         return new OutageLog(reporter);
     }
-
-    
 }

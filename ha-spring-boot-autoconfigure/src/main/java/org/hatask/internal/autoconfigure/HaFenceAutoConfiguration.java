@@ -57,8 +57,7 @@ public class HaFenceAutoConfiguration {
             DataSource dataSource,
             HaProperties properties,
             ApplicationContext context) {
-        return fenceFactory.create(
-                dataSource, ClusterName.of(properties, context));
+        return fenceFactory.create(dataSource, ClusterName.of(properties, context));
     }
 
     private static long standaloneEpoch(@Nullable HaCluster cluster) {

@@ -52,7 +52,9 @@ public class HaMetricsAutoConfiguration {
     }
 
     @Bean
-    EngineMeters haEngineMeters(Engine engine, ObjectProvider<HaReporter> reporter) { return new EngineMeters(engine, reporter.getIfAvailable()); }
+    EngineMeters haEngineMeters(Engine engine, ObjectProvider<HaReporter> reporter) {
+        return new EngineMeters(engine, reporter.getIfAvailable());
+    }
 
     @Bean
     DurableMeters haDurableMeters(

@@ -127,15 +127,19 @@ public record HaProperties(
         tasks = Map.copyOf(tasks);
     }
 
-    boolean hasTaskStore() { return hasTaskStore(taskStore, coordination); }
+    boolean hasTaskStore() {
+        return hasTaskStore(taskStore, coordination);
+    }
 
-/** Returns whether tasks are stored. By default, nodes that coordinate through a database store their tasks there. */
-private static boolean hasTaskStore(TaskStoreProperties taskStore, CoordinationProperties coordination) {
-return taskStore.type() == null ? coordination.type() == CoordinationProperties.CoordinationType.JDBC : taskStore.type() == TaskStoreProperties.TaskStoreType.JDBC;
-}
+    /** Returns whether tasks are stored. By default, nodes that coordinate through a database store their tasks there. */
+    private static boolean hasTaskStore(TaskStoreProperties taskStore, CoordinationProperties coordination) {
+        return taskStore.type() == null
+                ? coordination.type() == CoordinationProperties.CoordinationType.JDBC
+                : taskStore.type() == TaskStoreProperties.TaskStoreType.JDBC;
+    }
 
-/**
- * Returns the encryption of the JDBC task store. Only a configured key is used, never the generated key of the
+    /**
+     * Returns the encryption of the JDBC task store. Only a configured key is used, never the generated key of the
      * {@link LocalKeyFile}.
      */
     Encryption taskEncryption() {
@@ -471,7 +475,8 @@ return taskStore.type() == null ? coordination.type() == CoordinationProperties.
 
         public EmbeddedProperties {
             ensemble = List.copyOf(ensemble);
-            if (!ensemble.isEmpty() && HaCoordinationAutoConfiguration.hasZooKeeperModule(HaProperties.class.getClassLoader())) {
+            if (!ensemble.isEmpty()
+                    && HaCoordinationAutoConfiguration.hasZooKeeperModule(HaProperties.class.getClassLoader())) {
                 // Parsed only to reject an invalid value early.
                 EnsembleSettings.parse(ensemble, remoteClients);
             }

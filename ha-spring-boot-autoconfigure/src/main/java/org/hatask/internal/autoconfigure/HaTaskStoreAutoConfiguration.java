@@ -16,20 +16,25 @@ import org.springframework.context.annotation.Lazy;
 @Import(JdbcStores.Declaration.class)
 public class HaTaskStoreAutoConfiguration {
 
-static final String STORE_BEAN = "haTaskStore";
+    static final String STORE_BEAN = "haTaskStore";
 
-/** Returns null if the node stores no tasks. The bean is lazy, because an application without durable tasks needs no store. */
-@Bean
-@Lazy
-@Nullable TaskStore haTaskStore(HaProperties properties, BeanFactory beans) {
-return properties.hasTaskStore() ? JdbcStores.require("ha.task-store.type", beans).tasks() : null;
-}
+    /** Returns null if the node stores no tasks. The bean is lazy, because an application without durable tasks needs no store. */
+    @Bean
+    @Lazy
+    @Nullable
+    TaskStore haTaskStore(HaProperties properties, BeanFactory beans) {
+        return properties.hasTaskStore()
+                ? JdbcStores.require("ha.task-store.type", beans).tasks()
+                : null;
+    }
 
-/** Creates a store that the application has selected explicitly, so that its errors stop the startup. */
-@Bean
-SmartInitializingSingleton haTaskStoreCheck(HaProperties properties, BeanFactory beans) {
-return () -> {
-if (properties.taskStore().type() == HaProperties.TaskStoreProperties.TaskStoreType.JDBC) { beans.getBean(STORE_BEAN); }
-};
-}
+    /** Creates a store that the application has selected explicitly, so that its errors stop the startup. */
+    @Bean
+    SmartInitializingSingleton haTaskStoreCheck(HaProperties properties, BeanFactory beans) {
+        return () -> {
+            if (properties.taskStore().type() == HaProperties.TaskStoreProperties.TaskStoreType.JDBC) {
+                beans.getBean(STORE_BEAN);
+            }
+        };
+    }
 }

@@ -22,87 +22,98 @@ import org.springframework.context.annotation.Lazy;
 /** Creates the coordination store and the task store in the application's database. */
 final class JdbcStores {
 
-private final HaProperties properties;
-private final ConfigurableApplicationContext context;
-private final CloudCheck cloud;
+    private final HaProperties properties;
+    private final ConfigurableApplicationContext context;
+    private final CloudCheck cloud;
 
-JdbcStores(HaProperties properties, ConfigurableApplicationContext context) {
-this.properties = properties;
-this.context = context;
-this.cloud = new CloudCheck(properties, context.getEnvironment());
-}
+    JdbcStores(HaProperties properties, ConfigurableApplicationContext context) {
+        this.properties = properties;
+        this.context = context;
+        this.cloud = new CloudCheck(properties, context.getEnvironment());
+    }
 
-/** Declares the bean. Its creation waits for the application's migrations, so only a node with such a store requests it. */
-@Configuration(proxyBeanMethods = false)
-@ConditionalOnClass(name = "org.springframework.jdbc.core.JdbcTemplate")
-static class Declaration {
+    /** Declares the bean. Its creation waits for the application's migrations, so only a node with such a store requests it. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(name = "org.springframework.jdbc.core.JdbcTemplate")
+    static class Declaration {
 
-@Bean
-@Lazy
-@DependsOnDatabaseInitialization
-JdbcStores haJdbcStores(HaProperties properties, ConfigurableApplicationContext context) { return new JdbcStores(properties, context); }
-}
-
-/** Returns the bean, or fails with a message about the property that has selected JDBC. */
-static JdbcStores require(String property, BeanFactory beans) {
-JdbcStores stores = beans.getBeanProvider(JdbcStores.class).getIfAvailable();
-if (stores == null) {
-throw new ApplicationDataSource.NoDataSourceException(property + " is jdbc, but Spring JDBC is not on the class path.",
-"Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set" + " another " + property + ".");
-}
-return stores;
-}
-
-ClusterAccess coordination(String cluster) {
-HaProperties.CoordinationProperties settings = properties.coordination();
-ApplicationDataSource source = ApplicationDataSource.find("ha.coordination", settings.dataSource(), context.getBeanFactory());
-source.registerDependent("haClusterAccess");
-DatabaseAddress database = DatabaseAddress.of(source.dataSource());
-cloud.requireShared(database, "every instance would be the master of its own cluster");
-Path directory = Path.of(context.getEnvironment().getRequiredProperty("user.home"), ".ha-task");
-CoordinationEndpoint endpoint = cloud.external(database.endpoint(properties.security().key() != null, directory));
-NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
-ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
-JdbcCoordinationStore store = JdbcCoordinationStore.create(
-                    source.dataSource(),
-                    new JdbcCoordinationSettings(
-                            cluster,
-                            identity.id(),
-                            source.name(),
-                            endpoint.address(),
-                            properties.jdbc().tablePrefix(),
-                            settings.sessionTimeout(),
-                            properties.jdbc().createsTables()));
-return new ClusterAccess(cluster, identity, keys, store, store, null, null);
-}
-
-TaskStore tasks() {
-HaProperties.TaskStoreProperties settings = properties.taskStore();
-            ApplicationDataSource source = ApplicationDataSource.find("ha.task-store", settings.dataSource(), context.getBeanFactory());
-            source.registerDependent(HaTaskStoreAutoConfiguration.STORE_BEAN);
-            DatabaseAddress.configured(source.dataSource())
-                    .ifPresent(database -> cloud
-                            .requireShared(database, "durable tasks would be lost with their instance"));
-            return new JdbcTaskStore(
-                    source.dataSource(),
-                    new JdbcStoreSettings(
-                            source.name(),
-                            properties.jdbc().tablePrefix(),
-                            storedClusterName(),
-                            settings.maxCharacters(),
-                            settings.statementTimeout(),
-                            properties.jdbc().createsTables(),
-                            properties.taskEncryption()));
+        @Bean
+        @Lazy
+        @DependsOnDatabaseInitialization
+        JdbcStores haJdbcStores(HaProperties properties, ConfigurableApplicationContext context) {
+            return new JdbcStores(properties, context);
         }
+    }
 
-        /**
-         * Returns the cluster name in the rows of this node. A standalone node is its own master, so it must not claim the
-         * tasks of the real cluster. Spring keeps the contexts of earlier tests running, so each of them needs another name.
-         */
-        private String storedClusterName() { String name = ClusterName.of(properties, context);
-            if (properties.enabled()) {
-                return name;
-            }
-            return name + (TestSupport.isSpringBootTest(context.getEnvironment()) ? ":test-" + UUID.randomUUID() : ":standalone");
+    /** Returns the bean, or fails with a message about the property that has selected JDBC. */
+    static JdbcStores require(String property, BeanFactory beans) {
+        JdbcStores stores = beans.getBeanProvider(JdbcStores.class).getIfAvailable();
+        if (stores == null) {
+            throw new ApplicationDataSource.NoDataSourceException(
+                    property + " is jdbc, but Spring JDBC is not on the class path.",
+                    "Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set"
+                            + " another " + property + ".");
         }
+        return stores;
+    }
+
+    ClusterAccess coordination(String cluster) {
+        HaProperties.CoordinationProperties settings = properties.coordination();
+        ApplicationDataSource source =
+                ApplicationDataSource.find("ha.coordination", settings.dataSource(), context.getBeanFactory());
+        source.registerDependent("haClusterAccess");
+        DatabaseAddress database = DatabaseAddress.of(source.dataSource());
+        cloud.requireShared(database, "every instance would be the master of its own cluster");
+        Path directory = Path.of(context.getEnvironment().getRequiredProperty("user.home"), ".ha-task");
+        CoordinationEndpoint endpoint =
+                cloud.external(database.endpoint(properties.security().key() != null, directory));
+        NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
+        ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(
+                source.dataSource(),
+                new JdbcCoordinationSettings(
+                        cluster,
+                        identity.id(),
+                        source.name(),
+                        endpoint.address(),
+                        properties.jdbc().tablePrefix(),
+                        settings.sessionTimeout(),
+                        properties.jdbc().createsTables()));
+        return new ClusterAccess(cluster, identity, keys, store, store, null, null);
+    }
+
+    TaskStore tasks() {
+        HaProperties.TaskStoreProperties settings = properties.taskStore();
+        ApplicationDataSource source =
+                ApplicationDataSource.find("ha.task-store", settings.dataSource(), context.getBeanFactory());
+        source.registerDependent(HaTaskStoreAutoConfiguration.STORE_BEAN);
+        DatabaseAddress.configured(source.dataSource())
+                .ifPresent(
+                        database -> cloud.requireShared(database, "durable tasks would be lost with their instance"));
+        return new JdbcTaskStore(
+                source.dataSource(),
+                new JdbcStoreSettings(
+                        source.name(),
+                        properties.jdbc().tablePrefix(),
+                        storedClusterName(),
+                        settings.maxCharacters(),
+                        settings.statementTimeout(),
+                        properties.jdbc().createsTables(),
+                        properties.taskEncryption()));
+    }
+
+    /**
+     * Returns the cluster name in the rows of this node. A standalone node is its own master, so it must not claim the
+     * tasks of the real cluster. Spring keeps the contexts of earlier tests running, so each of them needs another name.
+     */
+    private String storedClusterName() {
+        String name = ClusterName.of(properties, context);
+        if (properties.enabled()) {
+            return name;
+        }
+        return name
+                + (TestSupport.isSpringBootTest(context.getEnvironment())
+                        ? ":test-" + UUID.randomUUID()
+                        : ":standalone");
+    }
 }

@@ -11,6 +11,9 @@ final class ResourceHints implements RuntimeHintsRegistrar {
 
     @Override
     public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
-        hints.resources().registerPattern(Schema.FOLDER + "/*/*.sql").registerPattern(ConsolePage.TEMPLATE).registerPattern(ConsolePage.LOCATION + "*");
+        hints.resources()
+                .registerPattern(Schema.FOLDER + "/*/*.sql")
+                .registerPattern(ConsolePage.TEMPLATE)
+                .registerPattern(ConsolePage.LOCATION + "*");
     }
 }

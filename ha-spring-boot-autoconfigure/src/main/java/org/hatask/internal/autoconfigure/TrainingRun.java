@@ -28,7 +28,7 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
     private static final Logger log = LoggerFactory.getLogger(TrainingRun.class);
 
     private static final String NAME = "training";
-private static final String FENCE_FACTORY = "haFenceFactory";
+    private static final String FENCE_FACTORY = "haFenceFactory";
 
     @Override
     public void initialize(ConfigurableApplicationContext context) {
@@ -39,18 +39,31 @@ private static final String FENCE_FACTORY = "haFenceFactory";
         log.info("This is a training run (spring.context.exit=onRefresh): HA Task uses no store and no cluster key");
         // The application's values of these properties often refer to variables that exist only in the deployment.
         Map<String, Object> properties = Map.ofEntries(
-Map.entry("ha.enabled", "false"), Map.entry("ha.task-store.type", "none"),Map.entry("ha.security.key", LocalKeyFile.newKey()),Map.entry("ha.security.accepted-keys", ""),Map.entry("ha.zookeeper.auth", NAME + ":" + NAME),Map.entry("ha.zookeeper.embedded.ensemble", ""),Map.entry("ha.node.id", NAME),Map.entry("ha.node.host", "127.0.0.1"),Map.entry("ha.node.port", ""),Map.entry("ha.task-store.encrypt", "false"),Map.entry("ha.task-store.accept-unencrypted", "false"));
+                Map.entry("ha.enabled", "false"),
+                Map.entry("ha.task-store.type", "none"),
+                Map.entry("ha.security.key", LocalKeyFile.newKey()),
+                Map.entry("ha.security.accepted-keys", ""),
+                Map.entry("ha.zookeeper.auth", NAME + ":" + NAME),
+                Map.entry("ha.zookeeper.embedded.ensemble", ""),
+                Map.entry("ha.node.id", NAME),
+                Map.entry("ha.node.host", "127.0.0.1"),
+                Map.entry("ha.node.port", ""),
+                Map.entry("ha.task-store.encrypt", "false"),
+                Map.entry("ha.task-store.accept-unencrypted", "false"));
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("ha-training-run", properties));
         context.addBeanFactoryPostProcessor(TrainingRun::replaceFences);
     }
 
     /** Hides {@code InitializingBean}, through which a fence checks its table, behind a proxy. */
-private static void replaceFences(ConfigurableListableBeanFactory beans) {
-JdbcFence.Factory factory = (dataSource, name) -> ProxyFactory.getProxy(JdbcFence.class, new SingletonTargetSource(new TableFence(dataSource, new Schema("ha_", false), name, null)));
-BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
-if (registry.containsBeanDefinition(FENCE_FACTORY)) {
-registry.removeBeanDefinition(FENCE_FACTORY);
-registry.registerBeanDefinition(FENCE_FACTORY, new RootBeanDefinition(JdbcFence.Factory.class, () -> factory));
-}
-}
+    private static void replaceFences(ConfigurableListableBeanFactory beans) {
+        JdbcFence.Factory factory = (dataSource, name) -> ProxyFactory.getProxy(
+                JdbcFence.class,
+                new SingletonTargetSource(new TableFence(dataSource, new Schema("ha_", false), name, null)));
+        BeanDefinitionRegistry registry = (BeanDefinitionRegistry) beans;
+        if (registry.containsBeanDefinition(FENCE_FACTORY)) {
+            registry.removeBeanDefinition(FENCE_FACTORY);
+            registry.registerBeanDefinition(
+                    FENCE_FACTORY, new RootBeanDefinition(JdbcFence.Factory.class, () -> factory));
+        }
+    }
 }

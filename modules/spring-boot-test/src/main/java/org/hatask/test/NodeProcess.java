@@ -46,7 +46,8 @@ final class NodeProcess {
         this.id = id;
         this.context = context;
         this.taskStore = taskStore;
-        this.coordinationStore = (MemoryStore) context.getBean(ClusterParts.class).coordination();
+        this.coordinationStore =
+                (MemoryStore) context.getBean(ClusterParts.class).coordination();
         this.networkPort = Objects.requireNonNull(context.getBean(Engine.class).memoryPort());
     }
 

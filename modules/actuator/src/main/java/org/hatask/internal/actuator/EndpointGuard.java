@@ -19,7 +19,7 @@ public final class EndpointGuard {
 
     static final Set<String> READ_METHODS = Set.of("GET", "HEAD", "OPTIONS");
 
-/** Headers that identify a proxied request. */
+    /** Headers that identify a proxied request. */
     private static final Set<String> PROXY_HEADERS =
             Set.of("forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip", "via");
 

@@ -66,7 +66,10 @@ public final class HaReporter {
     private final Supplier<@Nullable DurableStatus> durable;
     private final Predicate<TaskDefinition> commitsWithStore;
 
-    public HaReporter(Engine engine, HaReport.Architecture architecture, RecentEvents events,
+    public HaReporter(
+            Engine engine,
+            HaReport.Architecture architecture,
+            RecentEvents events,
             Supplier<@Nullable StandbyStatus> standby,
             Supplier<@Nullable DurableStatus> durable,
             Predicate<TaskDefinition> commitsWithStore,

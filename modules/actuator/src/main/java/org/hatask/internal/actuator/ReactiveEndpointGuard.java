@@ -14,41 +14,46 @@ import reactor.core.publisher.Mono;
 /** Applies the {@link EndpointGuard} in WebFlux. The filter has no order, so it runs last, after authentication. Thread-safe. */
 public final class ReactiveEndpointGuard implements WebFilter {
 
-private final EndpointGuard guard;
-private final PathPattern pattern;
-private final boolean behindProxy;
+    private final EndpointGuard guard;
+    private final PathPattern pattern;
+    private final boolean behindProxy;
 
-/**
- * Creates the filter for the endpoint at this path.
- *
- * @param behindProxy whether the application removes the headers that identify a proxied request
- */
-public ReactiveEndpointGuard(EndpointGuard guard, String path, boolean behindProxy) {
-this.guard = guard;
-this.pattern = PathPatternParser.defaultInstance.parse(path + "/**");
-this.behindProxy = behindProxy;
-}
+    /**
+     * Creates the filter for the endpoint at this path.
+     *
+     * @param behindProxy whether the application removes the headers that identify a proxied request
+     */
+    public ReactiveEndpointGuard(EndpointGuard guard, String path, boolean behindProxy) {
+        this.guard = guard;
+        this.pattern = PathPatternParser.defaultInstance.parse(path + "/**");
+        this.behindProxy = behindProxy;
+    }
 
-@Override
-public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
-ServerHttpRequest request = exchange.getRequest();
-if (!pattern.matches(request.getPath().pathWithinApplication())) { return chain.filter(exchange); }
-return exchange.getPrincipal().hasElement().map(loggedIn -> guard.decide(toGuardRequest(request, loggedIn))).flatMap(decision -> switch (decision) {
-case ALLOW -> chain.filter(exchange);
-case NOT_FOUND -> Mono.error(new ResponseStatusException(HttpStatus.NOT_FOUND));
-case FORBIDDEN -> Mono.error(new ResponseStatusException(HttpStatus.FORBIDDEN));
-});
-}
-
-private EndpointGuard.EndpointRequest toGuardRequest(ServerHttpRequest request, boolean loggedIn) {
-InetSocketAddress local = request.getLocalAddress();
-            return new EndpointGuard.EndpointRequest(
-                    !EndpointGuard.READ_METHODS.contains(request.getMethod().name()),
-                    loggedIn,
-                    behindProxy || local == null || local.isUnresolved()
-                            ? null
-                            : local.getAddress().getHostAddress(),
-                    request.getHeaders().getFirst("Host"),
-                    request.getHeaders().toSingleValueMap().keySet().stream());
+    @Override
+    public Mono<Void> filter(ServerWebExchange exchange, WebFilterChain chain) {
+        ServerHttpRequest request = exchange.getRequest();
+        if (!pattern.matches(request.getPath().pathWithinApplication())) {
+            return chain.filter(exchange);
         }
+        return exchange.getPrincipal()
+                .hasElement()
+                .map(loggedIn -> guard.decide(toGuardRequest(request, loggedIn)))
+                .flatMap(decision -> switch (decision) {
+                    case ALLOW -> chain.filter(exchange);
+                    case NOT_FOUND -> Mono.error(new ResponseStatusException(HttpStatus.NOT_FOUND));
+                    case FORBIDDEN -> Mono.error(new ResponseStatusException(HttpStatus.FORBIDDEN));
+                });
+    }
+
+    private EndpointGuard.EndpointRequest toGuardRequest(ServerHttpRequest request, boolean loggedIn) {
+        InetSocketAddress local = request.getLocalAddress();
+        return new EndpointGuard.EndpointRequest(
+                !EndpointGuard.READ_METHODS.contains(request.getMethod().name()),
+                loggedIn,
+                behindProxy || local == null || local.isUnresolved()
+                        ? null
+                        : local.getAddress().getHostAddress(),
+                request.getHeaders().getFirst("Host"),
+                request.getHeaders().toSingleValueMap().keySet().stream());
+    }
 }

@@ -14,14 +14,14 @@ import org.springframework.web.HttpRequestHandler;
 public final class ConsoleHandler implements HttpRequestHandler {
 
     private final ConsolePage page;
-    
-public ConsoleHandler(ConsolePage page) { this.page = page;
+
+    public ConsoleHandler(ConsolePage page) {
+        this.page = page;
     }
 
     @Override
     public void handleRequest(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        byte[] html = page.html(page.needsToken() ? csrfHeader(request) : null)
-                .getBytes(StandardCharsets.UTF_8);
+        byte[] html = page.html(page.needsToken() ? csrfHeader(request) : null).getBytes(StandardCharsets.UTF_8);
         response.setContentType(MediaType.TEXT_HTML_VALUE);
         response.setCharacterEncoding(StandardCharsets.UTF_8.name());
         response.setContentLength(html.length);
@@ -29,7 +29,7 @@ public ConsoleHandler(ConsolePage page) { this.page = page;
         response.getOutputStream().write(html);
     }
 
-/** Reads the token of Spring Security, which is absent if CSRF protection is disabled. */
+    /** Reads the token of Spring Security, which is absent if CSRF protection is disabled. */
     private static @Nullable CsrfHeader csrfHeader(HttpServletRequest request) {
         return request.getAttribute(CsrfToken.class.getName()) instanceof CsrfToken token
                 ? new CsrfHeader(token.getHeaderName(), token.getToken())

@@ -42,9 +42,10 @@ public final class ConsolePage {
             "Cache-Control",
             "no-cache");
 
-    private static final boolean HAS_SPRING_SECURITY = ClassUtils.isPresent("org.springframework.security.web.csrf.CsrfToken", ConsolePage.class.getClassLoader());
+    private static final boolean HAS_SPRING_SECURITY =
+            ClassUtils.isPresent("org.springframework.security.web.csrf.CsrfToken", ConsolePage.class.getClassLoader());
 
-private final String template;
+    private final String template;
     private final String endpoint;
     private final boolean acceptsCommands;
 
@@ -67,7 +68,9 @@ private final String template;
     }
 
     /** Returns whether to look up a CSRF token. Only commands need the token, and the lookup may create an HTTP session. */
-boolean needsToken() { return acceptsCommands && HAS_SPRING_SECURITY; }
+    boolean needsToken() {
+        return acceptsCommands && HAS_SPRING_SECURITY;
+    }
 
     /**
      * Returns the HTML.

@@ -17,8 +17,9 @@ public final class ReactiveConsoleHandler implements WebHandler {
     private static final MediaType HTML = new MediaType(MediaType.TEXT_HTML, StandardCharsets.UTF_8);
 
     private final ConsolePage page;
-    
-public ReactiveConsoleHandler(ConsolePage page) { this.page = page;
+
+    public ReactiveConsoleHandler(ConsolePage page) {
+        this.page = page;
     }
 
     @Override
@@ -38,10 +39,13 @@ public ReactiveConsoleHandler(ConsolePage page) { this.page = page;
         return response.writeWith(Mono.just(body));
     }
 
-/** Reads the token of Spring Security, which is absent if CSRF protection is disabled. */
+    /** Reads the token of Spring Security, which is absent if CSRF protection is disabled. */
     private static Mono<CsrfHeader> csrfHeader(ServerWebExchange exchange) {
         return exchange.getAttribute(CsrfToken.class.getName()) instanceof Mono<?> token
-                ? token.map(value -> { CsrfToken known = (CsrfToken) value; return new CsrfHeader(known.getHeaderName(), known.getToken()); })
+                ? token.map(value -> {
+                    CsrfToken known = (CsrfToken) value;
+                    return new CsrfHeader(known.getHeaderName(), known.getToken());
+                })
                 : Mono.empty();
     }
 }

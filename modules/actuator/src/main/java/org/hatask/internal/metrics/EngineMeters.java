@@ -16,28 +16,30 @@ import org.jspecify.annotations.Nullable;
 /** Assembles the meters of the cluster, the groups, the other nodes, the executor and the status. */
 public final class EngineMeters implements MeterBinder {
 
-private final List<MeterBinder> binders = new ArrayList<>();
+    private final List<MeterBinder> binders = new ArrayList<>();
 
-/**
- * Creates the meters, which follow the cluster from now on.
- *
- * @param reporter null if the application has no actuator
- */
-public EngineMeters(Engine engine, @Nullable HaReporter reporter) {
-ClusterParts parts = engine.cluster();
-ClusterState state = parts.state();
-ClusterMeters cluster = new ClusterMeters(state, parts.election(), parts.coordination(), Clock.systemUTC());
-GroupMeters groups = new GroupMeters(state::view, parts.groups());
-PeerMeters peers = new PeerMeters(state::view, engine.health(), engine.transport()::links);
-List.<ClusterListener>of(cluster, groups, peers).forEach(state::addListener);
-engine.transport().addReportListener(peers);
-binders.addAll(List.of(cluster, groups, peers));
-binders.add(new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget()));
-if (reporter != null) {
-binders.add(new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns));
-}
-}
+    /**
+     * Creates the meters, which follow the cluster from now on.
+     *
+     * @param reporter null if the application has no actuator
+     */
+    public EngineMeters(Engine engine, @Nullable HaReporter reporter) {
+        ClusterParts parts = engine.cluster();
+        ClusterState state = parts.state();
+        ClusterMeters cluster = new ClusterMeters(state, parts.election(), parts.coordination(), Clock.systemUTC());
+        GroupMeters groups = new GroupMeters(state::view, parts.groups());
+        PeerMeters peers = new PeerMeters(state::view, engine.health(), engine.transport()::links);
+        List.<ClusterListener>of(cluster, groups, peers).forEach(state::addListener);
+        engine.transport().addReportListener(peers);
+        binders.addAll(List.of(cluster, groups, peers));
+        binders.add(new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget()));
+        if (reporter != null) {
+            binders.add(new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns));
+        }
+    }
 
-@Override
-public void bindTo(MeterRegistry registry) { binders.forEach(binder -> binder.bindTo(registry)); }
+    @Override
+    public void bindTo(MeterRegistry registry) {
+        binders.forEach(binder -> binder.bindTo(registry));
+    }
 }

@@ -175,7 +175,8 @@ class CoexistenceTest {
                             TestNodes.KEY,
                             "spring.cloud.inetutils.ignored-interfaces=.*",
                             "spring.cloud.inetutils.default-ip-address=10.9.8.7")
-                    .run(context -> assertThat(context.getBean(ClusterAccess.class).identity()
+                    .run(context -> assertThat(context.getBean(ClusterAccess.class)
+                                    .identity()
                                     .provisional()
                                     .uri())
                             .hasHost(addresses.findFirstNonLoopbackHostInfo().getIpAddress()));
@@ -186,11 +187,15 @@ class CoexistenceTest {
     void aNodeIsInTheZoneOfTheLoadBalancedClientsUnlessItHasItsOwn() {
         WebApplicationContextRunner east = withStarter.withPropertyValues("spring.cloud.loadbalancer.zone=east");
 
-        east.run(context -> assertThat(
-                        context.getBean(ClusterAccess.class).identity().provisional().zone())
+        east.run(context -> assertThat(context.getBean(ClusterAccess.class)
+                        .identity()
+                        .provisional()
+                        .zone())
                 .isEqualTo("east"));
-        east.withPropertyValues("ha.node.zone=west").run(context -> assertThat(
-                        context.getBean(ClusterAccess.class).identity().provisional().zone())
+        east.withPropertyValues("ha.node.zone=west").run(context -> assertThat(context.getBean(ClusterAccess.class)
+                        .identity()
+                        .provisional()
+                        .zone())
                 .isEqualTo("west"));
     }
 

@@ -180,8 +180,7 @@ class HaStandbyAutoConfigurationTest {
 
     @Test
     void switchedOffMarkedBeansExistFromTheStart() {
-        cold
-                .withUserConfiguration(WithDesk.class)
+        cold.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")
                 .run(context -> {
                     assertThat(MADE).hasValue(1);

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
-import org.hatask.Boot;
 import org.hatask.spi.JdbcFence;
 import org.hatask.spi.SchemaException;
 import org.hatask.support.jdbc.DatabaseKind;
@@ -31,7 +30,7 @@ class HaFenceAutoConfigurationTest {
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(HaFenceAutoConfiguration.class))
-            .withConfiguration(Boot.DATABASE)
+            .withConfiguration(Contexts.DATABASE)
             .withPropertyValues("spring.application.name=pricing desk", "ha.enabled=false");
 
     static class Ledger {

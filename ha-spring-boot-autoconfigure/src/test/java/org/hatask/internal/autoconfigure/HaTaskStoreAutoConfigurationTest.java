@@ -8,8 +8,6 @@ import java.util.Map;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
-import org.hatask.Boot;
-import org.hatask.TestNodes;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -36,7 +34,7 @@ class HaTaskStoreAutoConfigurationTest {
     private final ApplicationContextRunner bare =
             new ApplicationContextRunner().withConfiguration(AutoConfigurations.of(HaTaskStoreAutoConfiguration.class));
     private final ApplicationContextRunner withDatabase =
-            bare.withConfiguration(Boot.DATABASE).withPropertyValues("ha.task-store.type=jdbc");
+            bare.withConfiguration(Contexts.DATABASE).withPropertyValues("ha.task-store.type=jdbc");
 
     @Configuration(proxyBeanMethods = false)
     static class TwoDataSources {
@@ -101,13 +99,15 @@ class HaTaskStoreAutoConfigurationTest {
                         return getConnection();
                     }
                 })
-                .run(context -> assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
+                .run(context ->
+                        assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
     }
 
     @Test
     void anApplicationStartsWithoutSpringJdbc() {
         bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
-                .run(context -> assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
+                .run(context ->
+                        assertThat(context.getBeansOfType(TaskStore.class)).isEmpty());
     }
 
     @Test
@@ -124,7 +124,7 @@ class HaTaskStoreAutoConfigurationTest {
         withDatabase.withPropertyValues("ha.task-store.encrypt=true").run(context -> assertThat(context)
                 .getFailure()
                 .hasStackTraceContaining("survives restarts. Set ha.security.key"));
-        bare.withPropertyValues("ha.task-store.encrypt=true", TestNodes.KEY).run(context -> assertThat(context)
+        bare.withPropertyValues("ha.task-store.encrypt=true", Contexts.KEY).run(context -> assertThat(context)
                 .getFailure()
                 .hasStackTraceContaining("left out with ha.task-store.type=none"));
     }

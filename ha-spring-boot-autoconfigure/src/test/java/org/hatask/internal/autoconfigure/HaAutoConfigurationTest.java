@@ -15,7 +15,6 @@ import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
-import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Node;
@@ -69,7 +68,7 @@ class HaAutoConfigurationTest {
                     LoadBalancerAutoConfiguration.class,
                     UtilAutoConfiguration.class))
             .withPropertyValues(
-                    TestNodes.KEY,
+                    Contexts.KEY,
                     "ha.zookeeper.connect-string=127.0.0.1:1",
                     "ha.zookeeper.connection-timeout=10ms",
                     "ha.election.wait=100ms",
@@ -134,8 +133,7 @@ class HaAutoConfigurationTest {
 
     @Test
     void whenDisabledTheApplicationIsASingleNodeCluster() {
-        runner
-                .withUserConfiguration(WithDesk.class)
+        runner.withUserConfiguration(WithDesk.class)
                 .withPropertyValues("ha.enabled=false")
                 .run(context -> {
                     assertThat(context.getBean(HaCluster.class).isMaster()).isTrue();
@@ -540,7 +538,8 @@ class HaAutoConfigurationTest {
         List<String> names = new ArrayList<>();
         for (String application : List.of("заказ", "склад")) {
             runner.withPropertyValues("ha.cluster=", "spring.application.name=" + application)
-                    .run(context -> names.add(context.getBean(ClusterAccess.class).name()));
+                    .run(context ->
+                            names.add(context.getBean(ClusterAccess.class).name()));
         }
         assertThat(names).hasSize(2).doesNotHaveDuplicates();
     }

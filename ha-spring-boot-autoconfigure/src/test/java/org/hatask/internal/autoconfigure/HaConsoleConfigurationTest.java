@@ -46,13 +46,15 @@ class HaConsoleConfigurationTest {
             .withUserConfiguration(Application.class, ManagementConfigurations.Mvc.class)
             .withPropertyValues("ha.console.enabled=true", "management.endpoints.web.exposure.include=ha");
 
-    private static String html(ApplicationContext context) { return ManagementConfigurations.consolePage(context).html(null);
+    private static String html(ApplicationContext context) {
+        return ManagementConfigurations.consolePage(context).html(null);
     }
 
     @Test
     void thereIsNoConsoleUnlessItIsWanted() {
         runner.withPropertyValues("ha.console.enabled=false")
-                .run(context -> assertThat(context.getBeansOfType(HandlerMapping.class)).isEmpty());
+                .run(context ->
+                        assertThat(context.getBeansOfType(HandlerMapping.class)).isEmpty());
     }
 
     @Test
@@ -69,15 +71,13 @@ class HaConsoleConfigurationTest {
     @Test
     void commandsAreOfferedIfTheEndpointAcceptsThem() {
         runner.withPropertyValues("management.endpoint.ha.access=UNRESTRICTED")
-                .run(context -> assertThat(html(context))
-                        .contains("name=\"ha-commands\" content=\"true\""));
+                .run(context -> assertThat(html(context)).contains("name=\"ha-commands\" content=\"true\""));
     }
 
     @Test
     void anEndpointThatIsNotExposedIsNotNamed() {
         runner.withPropertyValues("management.endpoints.web.exposure.include=health")
-                .run(context -> assertThat(html(context))
-                        .contains("name=\"ha-endpoint\" content=\"\""));
+                .run(context -> assertThat(html(context)).contains("name=\"ha-endpoint\" content=\"\""));
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import org.hatask.HaCluster;
-import org.hatask.support.EachGeneration;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,7 +15,6 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.test.context.support.TestPropertySourceUtils;
 
 /** The defaults for development stop the start on a cloud platform, where every instance would be a cluster of its own. */
-@EachGeneration
 class CloudPlatformTest {
 
     private static final String KUBERNETES = "spring.main.cloud-platform=kubernetes";

@@ -18,7 +18,8 @@ class KeyWithoutLinksTest {
                 .bindOrCreate("ha", HaProperties.class);
         return ClusterKeyLookup.find(
                 properties,
-                DatabaseAddress.of("jdbc:postgresql://192.0.2.1/shop").endpoint(false, CoordinationEndpoint.DEFAULT_DIRECTORY),
+                DatabaseAddress.of("jdbc:postgresql://192.0.2.1/shop")
+                        .endpoint(false, CoordinationEndpoint.DEFAULT_DIRECTORY),
                 listens);
     }
 

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Map;
 import javax.sql.DataSource;
-import org.hatask.Boot;
 import org.hatask.HaException;
-import org.hatask.TestNodes;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.node.ClusterParts;
@@ -37,7 +35,7 @@ class DatabaseCoordinationTest {
                     TaskExecutionAutoConfiguration.class))
             .withPropertyValues("ha.coordination.type=jdbc", "ha.cluster=test");
 
-    private final WebApplicationContextRunner withDatabase = bare.withConfiguration(Boot.DATABASE);
+    private final WebApplicationContextRunner withDatabase = bare.withConfiguration(Contexts.DATABASE);
 
     @Configuration(proxyBeanMethods = false)
     static class TwoDataSources {
@@ -55,7 +53,7 @@ class DatabaseCoordinationTest {
     @Test
     void itStartsWithoutZooKeeperAndCuratorOnTheClassPath() {
         withDatabase
-                .withPropertyValues(TestNodes.KEY)
+                .withPropertyValues(Contexts.KEY)
                 .withClassLoader(new FilteredClassLoader("org.apache.zookeeper", "org.apache.curator"))
                 .run(context -> {
                     assertThat(context.getBean(ClusterAccess.class).store()).isInstanceOf(JdbcCoordinationStore.class);
@@ -72,7 +70,7 @@ class DatabaseCoordinationTest {
     void ofSeveralDataSourcesOneIsNamed() {
         withDatabase
                 .withUserConfiguration(TwoDataSources.class)
-                .withPropertyValues(TestNodes.KEY, "ha.coordination.data-source=archive", "ha.jdbc.table-prefix=my_")
+                .withPropertyValues(Contexts.KEY, "ha.coordination.data-source=archive", "ha.jdbc.table-prefix=my_")
                 .run(context -> assertThat(new JdbcTemplate(context.getBean("archive", DataSource.class))
                                 .queryForObject("SELECT COUNT(*) FROM my_coordination", Integer.class))
                         .isNotNull());
@@ -88,7 +86,7 @@ class DatabaseCoordinationTest {
     void durableTasksAreKeptThereUnlessTheTypeIsNone(String type, int stores) {
         WebApplicationContextRunner application =
                 type.isEmpty() ? withDatabase : withDatabase.withPropertyValues("ha.task-store.type=" + type);
-        application.withPropertyValues(TestNodes.KEY).run(context -> {
+        application.withPropertyValues(Contexts.KEY).run(context -> {
             assertThat(context).hasNotFailed();
             assertThat(context.getBeansOfType(TaskStore.class)).hasSize(stores);
         });
@@ -97,7 +95,7 @@ class DatabaseCoordinationTest {
     @Test
     void withoutSpringJdbcStartupFailsAndNamesTheStarter() {
         bare.withClassLoader(new FilteredClassLoader("org.springframework.jdbc", "org.springframework.transaction"))
-                .withPropertyValues(TestNodes.KEY, "ha.task-store.type=none")
+                .withPropertyValues(Contexts.KEY, "ha.task-store.type=none")
                 .run(context -> assertThat(cure(context.getStartupFailure()))
                         .contains("spring-boot-starter-jdbc", "ha.coordination.type"));
     }
@@ -114,7 +112,7 @@ class DatabaseCoordinationTest {
         DataSource odd = new DriverManagerDataSource("jdbc:h2:mem:odd;DB_CLOSE_DELAY=-1", "sa", "");
         new JdbcTemplate(odd).execute("CREATE TABLE IF NOT EXISTS ha_coordination (name INTEGER)");
         bare.withBean(DataSource.class, () -> odd)
-                .withPropertyValues(TestNodes.KEY)
+                .withPropertyValues(Contexts.KEY)
                 .run(context -> assertThat(cure(context.getStartupFailure()))
                         .contains("org/hatask/jdbc/h2/V1__ha_task.sql")
                         .contains("ha.jdbc.initialize-schema=always"));
@@ -133,7 +131,7 @@ class DatabaseCoordinationTest {
     @ValueSource(strings = {"session-timeout=1s", "type=etcd"})
     void invalidSettingsFailStartup(String setting) {
         withDatabase
-                .withPropertyValues(TestNodes.KEY, "ha.coordination." + setting)
+                .withPropertyValues(Contexts.KEY, "ha.coordination." + setting)
                 .run(context -> assertThat(context.getStartupFailure())
                         .hasStackTraceContaining("ha.coordination." + setting.split("=")[0]));
     }
