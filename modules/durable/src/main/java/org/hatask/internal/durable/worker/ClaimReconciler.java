@@ -229,8 +229,8 @@ final class ClaimReconciler {
 
     /** Ends a claim without an attempt. The store has rejected or lost the outcome, or the response to the claim was lost. */
     private void recoverOrphan(TaskRecord record) {
-        boolean rejected =
-                claimedTasks.unrecordedTasks().stream().anyMatch(claimed -> record.hasClaimOf(claimed.record()));
+        boolean rejected = claimedTasks.unrecordedTasks().stream()
+                .anyMatch(claimed -> claimed.record().id().equals(record.id()) && record.hasClaimOf(claimed.record()));
         UnaryOperator<TaskRecord> rule = stored -> {
             if (rejected) {
                 return Transitions.markOutcomeUnknown(
