@@ -125,15 +125,14 @@ final class DurableRuntime {
                 new TaskChanges(target, handlers::handlerFor, this::announce, activity::countChange, batches::restart);
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
-        Successors successors = new Successors(reservedStore);
+        awaited = new AwaitedTasks(store, dependencies); Successors successors = new Successors(reservedStore);
         worker = new TaskWorker(
-                reservedStore,
                 reservedWriter,
                 storeMonitor,
                 settings,
                 dependencies,
                 limits,
-                this::awaitsResult,
+                awaited::isWaiting,
                 task -> {
                     if (successors.isReplaced(task)) {
                         return record -> Transitions.skipRun(record, store.now());
@@ -159,7 +158,7 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, registry, dependencies.mastership(), activity);
 
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
-        awaited = new AwaitedTasks(store, dependencies);
+        
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -224,9 +223,7 @@ final class DurableRuntime {
         return awaited.register(taskId, result);
     }
 
-    private boolean awaitsResult(String taskId) {
-        return awaited.isWaiting(taskId);
-    }
+
 
     private void wakeWorker() {
         worker.wake();

@@ -291,7 +291,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @throws HaException if the manager is not running
      */
     public Schedules schedules() {
-        return runtime.orElseThrow(() -> new HaException(notRunningReason()))
+        return running()
                 .schedules
                 .schedules();
     }
@@ -302,7 +302,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @throws HaException if the manager is not running
      */
     public ClusterLimits limits() {
-        return runtime.orElseThrow(() -> new HaException(notRunningReason())).limits;
+        return running().limits;
     }
 
     /**
@@ -311,10 +311,12 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @throws HaException if the manager is not running
      */
     public Batches batches() {
-        return runtime.orElseThrow(() -> new HaException(notRunningReason())).batches;
+        return running().batches;
     }
 
-    Optional<Batches> batchesIfRunning() {
+    private DurableRuntime running() { return runtime.orElseThrow(() -> new HaException(notRunningReason())); }
+
+Optional<Batches> batchesIfRunning() {
         return runtime.map(current -> current.batches);
     }
 
@@ -324,7 +326,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @return the changed task; empty if the task does not exist, or has finished and has no unresolved failure
      */
     public Optional<TaskRecord> cancel(String taskId) {
-        return change(taskId, task -> Transitions.cancel(task, store().now()));
+        return change(taskId, BulkChange.Action.CANCEL);
     }
 
     /** Returns the reason why a command cannot apply to this task, if the task is staged. */
@@ -338,11 +340,11 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @return the changed task; empty if the task does not exist or is in another state
      */
     public Optional<TaskRecord> retry(String taskId) {
-        return change(taskId, task -> Transitions.retry(task, store().now()), this::restart);
+        return change(taskId, BulkChange.Action.RETRY);
     }
 
-    private Optional<TaskChange> restart(String taskId, UnaryOperator<TaskRecord> rule) {
-        return runtime.map(current -> current.batches.restart(taskId, rule))
+    private Optional<TaskChange> write(BulkChange.Action action, String taskId, UnaryOperator<TaskRecord> rule) {
+        return runtime.filter(current -> action == BulkChange.Action.RETRY).map(current -> current.batches.restart(taskId, rule))
                 .orElseGet(() -> store().change(taskId, rule));
     }
 
@@ -366,19 +368,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     /** Executes one step of a command for all tasks that the filter matches. */
     public BulkChange.Result changeAll(
             BulkChange.Action action, TaskFilter filter, TaskQuery.@Nullable Position after) {
-        Predicate<TaskRecord> wanted = filter.and(task -> allows(action, task));
-        UnaryOperator<TaskRecord> step = task -> switch (action) {
-            case RETRY -> Transitions.retry(task, store().now());
-            case CANCEL -> Transitions.cancel(task, store().now());
-            case DISMISS -> Transitions.dismissFailure(task);
-        };
-        boolean restarts = action == BulkChange.Action.RETRY;
-        BulkChange.Result result = new BulkChange(
-                        store(),
-                        wanted,
-                        step,
-                        task -> restarts && task.batch() != null,
-                        restarts ? this::restart : store()::change,
+        BulkChange.Result result = new BulkChange(store(), filter.and(task -> allows(action, task)), task -> apply(action, task), task -> action == BulkChange.Action.RETRY && task.batch() != null, (id, rule) -> write(action, id, rule),
                         this::onChanged)
                 .run(search(filter, after, BulkChange.MAX_TASKS), System::nanoTime);
         if (result.next() == null) {
@@ -418,7 +408,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @return the changed task; empty if the task does not exist, has no unresolved failure, or {@linkplain #haltsKey halts its key}
      */
     public Optional<TaskRecord> dismiss(String taskId) {
-        Optional<TaskRecord> dismissed = change(taskId, this::dismissUnlessHalting);
+        Optional<TaskRecord> dismissed = change(taskId, BulkChange.Action.DISMISS);
         refreshFailures();
         return dismissed;
     }
@@ -435,13 +425,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
                         .isPresent();
     }
 
-    /** A dismissal would let the key skip a failed task unnoticed, or hide a parked task that still halts the key. */
-    private TaskRecord dismissUnlessHalting(TaskRecord task) {
-        if (haltsKey(task)) {
-            throw new IllegalTransitionException("Task " + task + " halts its key");
-        }
-        return Transitions.dismissFailure(task);
-    }
+
 
     /** Dismisses the failures of all schedules of this name, and returns their number. */
     public int dismissSchedules(String task) {
@@ -597,24 +581,15 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         runtime.ifPresent(current -> current.onChanged(task));
     }
 
-    /** Changes a stored task. Returns empty if the task does not exist or the step is illegal. */
-    private Optional<TaskRecord> change(String taskId, UnaryOperator<TaskRecord> step) {
-        return change(taskId, step, store()::change);
-    }
 
-    private Optional<TaskRecord> change(
-            String taskId,
-            UnaryOperator<TaskRecord> step,
-            BiFunction<String, UnaryOperator<TaskRecord>, Optional<TaskChange>> write) {
-        Optional<TaskRecord> changed = write.apply(taskId, task -> {
-                    try {
-                        return step.apply(task);
-                    } catch (IllegalTransitionException e) {
-                        return task;
-                    }
-                })
-                .map(TaskChange::after);
-        changed.ifPresent(this::onChanged);
-        return changed;
-    }
+
+/** Changes a stored task. Returns empty if the task does not exist or the action is illegal. */
+private Optional<TaskRecord> change(String taskId, BulkChange.Action action) {
+UnaryOperator<TaskRecord> rule = task -> { try { return apply(action, task); } catch (IllegalTransitionException e) { return task; } };
+Optional<TaskRecord> changed = write(action, taskId, rule).map(TaskChange::after); changed.ifPresent(this::onChanged); return changed; }
+
+private TaskRecord apply(BulkChange.Action action, TaskRecord task) { return switch (action) {
+case RETRY -> Transitions.retry(task, store().now()); case CANCEL -> Transitions.cancel(task, store().now());
+// A dismissal would let the key skip a failed task unnoticed, or hide a parked task that halts the key.
+case DISMISS -> haltsKey(task) ? task : Transitions.dismissFailure(task); }; }
 }

@@ -114,7 +114,7 @@ public final class BacklogMonitor {
 
     private void logChanges() {
         Set<String> names = unrunnable.stream().map(UnrunnableTasks::task).collect(Collectors.toSet());
-        loggedNames.removeIf(name -> logIfResolved(name, names));
+        loggedNames.stream().filter(name -> !names.contains(name)).forEach(name -> log.info("Durable tasks '{}' no longer wait for a suitable node", name)); loggedNames.retainAll(names);
         unrunnable.stream().filter(tasks -> loggedNames.add(tasks.task())).forEach(BacklogMonitor::logUnrunnable);
     }
 
@@ -124,14 +124,7 @@ public final class BacklogMonitor {
                 .collect(Collectors.toMap(WaitingTasks::task, WaitingTasks::due, Long::sum));
     }
 
-    /** Returns whether the warning no longer applies. */
-    private static boolean logIfResolved(String name, Set<String> unrunnable) {
-        boolean resolved = !unrunnable.contains(name);
-        if (resolved) {
-            log.info("Durable tasks '{}' no longer wait for a suitable node", name);
-        }
-        return resolved;
-    }
+
 
     private static void logUnrunnable(UnrunnableTasks tasks) {
         log.warn(

@@ -26,10 +26,7 @@ public final class FailureCache {
     private volatile List<TaskFailures> storedFailures = List.of();
     private volatile List<HaltedKeys> haltedKeys = List.of();
 
-    /** The newest failure of each name, so that its record is read only once. */
-    private Map<FailedRun, Cause> causesByRun = Map.of();
-
-    private record Cause(String error, @Nullable String schedule) {}
+    
 
     public List<TaskFailures> failures() {
         return storedFailures;
@@ -45,25 +42,19 @@ public final class FailureCache {
                 .sorted(FailedRun.OLDEST)
                 .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
         List<TaskFailures> found = new ArrayList<>();
-        Map<FailedRun, Cause> newCauses = new HashMap<>();
+        
         byTask.forEach((task, runs) -> {
-            FailedRun newest = runs.get(runs.size() - 1);
-            Cause cause = Objects.requireNonNullElseGet(causesByRun.get(newest), () -> readCause(store, newest));
-            newCauses.put(newest, cause);
-            found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), cause.error(), cause.schedule()));
+            Optional<TaskRecord> newest = store.summaries(List.of(runs.get(runs.size() - 1).id())).stream().findFirst();
+String error = newest.map(TaskRecord::lastError).orElse("see the log");
+String schedule = newest.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null);
+found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error, schedule));
         });
         haltedKeys = orderedNames.stream()
                 .flatMap(task -> HaltedKeys.find(store, task, byTask.getOrDefault(task, List.of())).stream())
                 .toList();
-        causesByRun = newCauses;
+        
         storedFailures = List.copyOf(found);
     }
 
-    private static Cause readCause(TaskStore store, FailedRun run) {
-        Optional<TaskRecord> record =
-                store.summaries(List.of(run.id())).stream().findFirst();
-        return new Cause(
-                record.map(TaskRecord::lastError).orElse("see the log"),
-                record.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null));
-    }
+
 }

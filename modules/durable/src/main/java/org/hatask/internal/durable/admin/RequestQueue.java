@@ -29,8 +29,7 @@ public final class RequestQueue {
     private final Semaphore turn = new Semaphore(1, true);
     private final Map<Object, CompletableFuture<?>> waitingRequests = new ConcurrentHashMap<>();
 
-    /** Creates an empty queue. */
-    public RequestQueue() {}
+
 
     /**
      * Runs the request when all earlier ones have finished, and returns its result.

@@ -221,7 +221,7 @@ public final class ClusterLimits {
                         overrideOf(limit.name()).isPresent(),
                         view.get().members().stream().anyMatch(node -> disagrees(node, limit)),
                         limit.tasks().stream()
-                                .mapToLong(task -> countClaimed(counts, task))
+                                .mapToLong(task -> counts.byTask().getOrDefault(task, Map.of()).getOrDefault(TaskState.RUNNING, 0L))
                                 .sum(),
                         limit.tasks().stream()
                                 .mapToLong(task -> dueCounts.getOrDefault(task, 0L))
@@ -230,10 +230,7 @@ public final class ClusterLimits {
                 .toList();
     }
 
-    private static long countClaimed(TaskCounts counts, String task) {
-        Map<TaskState, Long> byState = counts.byTask().getOrDefault(task, Map.of());
-        return byState.getOrDefault(TaskState.RUNNING, 0L);
-    }
+
 
     private static boolean disagrees(Node node, TaskLimit merged) {
         Optional<TaskLimit> own = node.limits().stream()

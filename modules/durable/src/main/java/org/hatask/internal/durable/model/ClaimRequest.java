@@ -46,11 +46,7 @@ public record ClaimRequest(
         limits = List.copyOf(limits);
     }
 
-    /** Creates a request without limits that claims strictly by priority. */
-    public ClaimRequest(
-            Lease holder, Map<String, Claimable> tasks, Duration leaveToOthers, int atMost, boolean inAdvance) {
-        this(holder, tasks, leaveToOthers, atMost, inAdvance, List.of(), null, Integer.MAX_VALUE);
-    }
+
 
     /**
      * Describes the tasks of one name that the worker may execute.
@@ -67,10 +63,7 @@ public record ClaimRequest(
             others = Set.copyOf(others);
         }
 
-        /** Describes a task without a key. */
-        public Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss) {
-            this(epoch, others, onNodeLoss, false);
-        }
+
     }
 
     /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */

@@ -18,8 +18,5 @@ public record FailedRun(String task, String id, Instant failedAt) {
     public static final Comparator<FailedRun> OLDEST =
             Comparator.comparing(FailedRun::failedAt).thenComparing(FailedRun::id);
 
-    /** Returns the failed run of a record that has an unresolved failure. */
-    public static FailedRun of(TaskRecord task) {
-        return new FailedRun(task.task(), task.id(), Objects.requireNonNull(task.failedAt()));
-    }
+
 }

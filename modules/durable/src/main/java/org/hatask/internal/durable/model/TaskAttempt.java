@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes one attempt of a durable task, which is one try to execute the method on one node. Times are truncated to
- * milliseconds.
+ * milliseconds. The components are stored in their order, as a JSON array.
  *
  * @param number the number of the attempt, from 1 and over the whole life of the task
  * @param nodeId the id of the executing node

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.model;
 
+import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonPropertyOrder;
@@ -27,87 +28,26 @@ public final class TaskJson {
 
     private static final ObjectMapper JSON = JsonMapper.builder()
             .addModule(new JavaTimeModule())
-            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
+            .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS).disable(DeserializationFeature.READ_DATE_TIMESTAMPS_AS_NANOSECONDS).disable(SerializationFeature.WRITE_DATE_TIMESTAMPS_AS_NANOSECONDS)
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
             .defaultPropertyInclusion(
                     JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
-            .build();
+            // An attempt is an array, because a database logs the attempts with each write of a task.
+.withConfigOverride(TaskAttempt.class, type -> type.setFormat(JsonFormat.Value.forShape(JsonFormat.Shape.ARRAY))).build();
 
-    /** An attempt as a JSON array with times in milliseconds. A database logs the attempts with each write of a task. */
-    @JsonFormat(shape = JsonFormat.Shape.ARRAY)
-    @JsonPropertyOrder({
-        "number",
-        "nodeId",
-        "epoch",
-        "startedAt",
-        "endedAt",
-        "end",
-        "error",
-        "onNodeLoss",
-        "excused",
-        "traceId"
-    })
-    private record CompactAttempt(
-            int number,
-            String nodeId,
-            long epoch,
-            long startedAt,
-            @Nullable Long endedAt,
-            TaskAttempt.@Nullable End end,
-            @Nullable String error,
-            NodeLoss onNodeLoss,
-            boolean excused,
-            @Nullable String traceId) {
 
-        /** Returns the elements of the array, without the last one if it is null, as in most attempts. */
-        static List<@Nullable Object> elementsOf(TaskAttempt attempt) {
-            Instant endedAt = attempt.endedAt();
-            List<@Nullable Object> elements = Arrays.<@Nullable Object>asList(
-                    attempt.number(),
-                    attempt.nodeId(),
-                    attempt.epoch(),
-                    attempt.startedAt().toEpochMilli(),
-                    endedAt == null ? null : endedAt.toEpochMilli(),
-                    attempt.end(),
-                    attempt.error(),
-                    attempt.onNodeLoss(),
-                    attempt.excused(),
-                    attempt.traceId());
-            return attempt.traceId() == null ? elements.subList(0, elements.size() - 1) : elements;
-        }
-
-        TaskAttempt toAttempt() {
-            return new TaskAttempt(
-                    number,
-                    nodeId,
-                    epoch,
-                    Instant.ofEpochMilli(startedAt),
-                    endedAt == null ? null : Instant.ofEpochMilli(endedAt),
-                    end,
-                    error,
-                    onNodeLoss,
-                    excused,
-                    traceId);
-        }
-    }
 
     private TaskJson() {}
 
-    /** Writes attempts in the compact form for a column of their own. */
+    /** Writes attempts with their times in milliseconds. */
     public static String writeAttempts(List<TaskAttempt> attempts) {
-        return toJson(attempts.stream().map(CompactAttempt::elementsOf).toList());
+        return write(JSON.writer().with(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS), attempts);
     }
 
     /** Reads a list of attempts. Returns empty if the JSON is invalid. */
     public static Optional<List<TaskAttempt>> readAttempts(String json) {
-        try {
-            return read(json, CompactAttempt[].class).map(attempts -> Arrays.stream(attempts)
-                    .map(CompactAttempt::toAttempt)
-                    .toList());
-        } catch (RuntimeException invalid) {
-            return Optional.empty();
-        }
+        return read(json, TaskAttempt[].class).map(Arrays::asList).filter(attempts -> !attempts.contains(null));
     }
 
     public static @Nullable String writeFailure(@Nullable TaskFailure failure) {
@@ -127,8 +67,9 @@ public final class TaskJson {
     }
 
     public static String toJson(Object value) {
-        try {
-            return JSON.writeValueAsString(value);
+        return write(JSON.writer(), value);}
+
+private static String write(ObjectWriter writer, Object value) { try { return writer.writeValueAsString(value);
         } catch (JsonProcessingException e) {
             throw new IllegalStateException("Cannot write " + value.getClass().getSimpleName() + " as JSON", e);
         }

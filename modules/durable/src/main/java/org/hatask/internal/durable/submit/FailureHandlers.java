@@ -39,7 +39,7 @@ public record FailureHandlers(
         if (!isNewFailure(run, change.after())) {
             return Optional.empty();
         }
-        return handlerOf(run).map(handler -> record(handler, run, snapshot(run, change.after())));
+        return handlerOf(run).map(handler -> record(handler, run, change.after()));
     }
 
     /** Returns whether the change fails or parks a task. */
@@ -68,13 +68,13 @@ public record FailureHandlers(
                 .findFirst();
     }
 
-    private static FailureSnapshot snapshot(TaskRecord run, TaskRecord failed) {
+    private static FailureSnapshot snapshot(TaskRecord run, TaskRecord failed, boolean withArguments) {
         int attempts = failed.attempt();
         return new FailureSnapshot(
                 run.id(),
                 run.task(),
                 run.key(),
-                run.isThenTask() || run.failureOf() != null
+                !withArguments || run.isThenTask() || run.failureOf() != null
                         ? null
                         : RecordedCall.of(run).arguments(),
                 Objects.requireNonNull(failed.failure()),
@@ -86,19 +86,20 @@ public record FailureHandlers(
     }
 
     /** Creates the record of a handler, with as much of the snapshot as fits into the store. */
-    private TaskRecord record(Handler handler, TaskRecord run, FailureSnapshot snapshot) {
+    private TaskRecord record(Handler handler, TaskRecord run, TaskRecord failed) {
         Optional<TaskDefinition> own = registry.find(handler.task());
         boolean fromDefault = handler.isDefault() || OnFailure.skipsDefault(run.onFailure());
         String context = RecordedCall.of(run).context();
         String id = ids.get();
         TaskRecord record = null;
-        for (FailureSnapshot candidate : List.of(snapshot, snapshot.shortened(true), snapshot.shortened(false))) {
+        // A summary has no serialized exception.
+for (FailureSnapshot candidate : List.of(snapshot(run, failed, true), snapshot(run, failed.summary(), true), snapshot(run, failed.summary(), false))) {
             record = TaskRecord.submitted(
                     id,
                     own.map(task -> task.mostCommonName(cluster.view().members()))
                             .orElse(handler.task()),
                     new RecordedCall(context, TaskJson.toJson(candidate)).text(),
-                    snapshot.failedAt(),
+                    candidate.failedAt(),
                     cluster.view().self().id(),
                     null,
                     Duration.ZERO,

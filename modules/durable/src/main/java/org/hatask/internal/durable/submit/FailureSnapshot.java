@@ -41,21 +41,7 @@ public record FailureSnapshot(
         List.of(id, task, failure, failedAt).forEach(Objects::requireNonNull);
     }
 
-    /** Returns the snapshot without the exception and, unless {@code keepArguments} is true, without the arguments. */
-    FailureSnapshot shortened(boolean keepArguments) {
-        TaskFailure withoutError = new TaskFailure(failure.kind(), failure.message(), null);
-        return new FailureSnapshot(
-                id,
-                task,
-                idempotencyKey,
-                keepArguments ? arguments : null,
-                withoutError,
-                attempts,
-                node,
-                scheduledTime,
-                batchId,
-                failedAt);
-    }
+
 
     /**
      * Creates the argument of a handler.

@@ -103,7 +103,6 @@ public final class AttemptRunner {
      * @param onCapacity receives a task when it frees its slot, and again when its claim has ended, on any thread
      */
     AttemptRunner(
-            TaskStore store,
             TaskChanges writer,
             WorkerLease lease,
             ClaimedTasks claimedTasks,
@@ -114,7 +113,7 @@ public final class AttemptRunner {
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten,
             Consumer<ClaimedTask> onCapacity) {
-        this.store = store;
+        this.store = writer.store();
         this.lease = lease;
         this.claimedTasks = claimedTasks;
         this.dependencies = dependencies;

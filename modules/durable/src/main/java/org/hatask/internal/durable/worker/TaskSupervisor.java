@@ -224,7 +224,7 @@ public final class TaskSupervisor implements ClusterListener {
      * Records the attempt as lost.
      */
     private TaskRecord recover(TaskRecord task, List<EndedWorker> workers, Instant now) {
-        String reason = "Node " + nodeOf(task)
+        String reason = "Node " + task.lastNode()
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
         boolean excused = workers.stream().anyMatch(worker -> worker.wasStopping() && task.isHeldBy(worker.id()));
         return Transitions.markLost(
@@ -236,7 +236,7 @@ public final class TaskSupervisor implements ClusterListener {
         for (TaskChange change : changes) {
             TaskRecord task = change.before();
             events.add(new TaskReassignedEvent(
-                    task.task(), task.id(), nodeOf(task), change.after().state()));
+                    task.task(), task.id(), String.valueOf(task.lastNode()), change.after().state()));
             FailureLog.logIfFailed(task, change.after(), null);
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()
@@ -252,7 +252,5 @@ public final class TaskSupervisor implements ClusterListener {
         return events.size();
     }
 
-    private static String nodeOf(TaskRecord task) {
-        return task.lease() == null ? "unknown" : task.lease().nodeId();
-    }
+
 }

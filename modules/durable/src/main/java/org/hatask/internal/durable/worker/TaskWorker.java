@@ -96,7 +96,6 @@ public final class TaskWorker {
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
      */
     public TaskWorker(
-            TaskStore store,
             TaskChanges writer,
             TaskStoreMonitor storeMonitor,
             WorkerSettings settings,
@@ -107,7 +106,7 @@ public final class TaskWorker {
             BiFunction<TaskDefinition, String, BatchResult> batchResults,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {
-        this.store = store;
+        this.store = writer.store();
         this.storeMonitor = storeMonitor;
         this.settings = settings;
         this.nanoTime = nanoTime;
@@ -128,7 +127,6 @@ public final class TaskWorker {
                 registry.ownSlots(),
                 awaitsResult);
         runner = new AttemptRunner(
-                store,
                 writer,
                 lease,
                 claimedTasks,

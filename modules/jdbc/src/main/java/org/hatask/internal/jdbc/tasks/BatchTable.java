@@ -186,9 +186,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
     /** Counts the batches that this node cannot read. No node checks them, so they become the first in the index. */
     long countUnreadable(Instant now) {
         String sql = "SELECT COUNT(*) FROM (" + DUE.formatted("TRUE") + ") b WHERE NOT (" + READABLE + ")";
-        return connections
-                .query(sql, Map.of("until", now, "atMost", 1000), row -> row.getLong(1))
-                .get(0);
+        return connections.queryLong(sql, Map.of("until", now, "atMost", 1000));
     }
 
     @Override
@@ -334,9 +332,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
     @Override
     public boolean hasUnresolvedMembers(String batchId) {
         String unresolved = "provisional IS NOT TRUE AND (failed_at IS NOT NULL OR state NOT IN ('FAILED', 'PARKED'))";
-        return connections
-                        .queryOne(ANY_THEN_TASK.formatted(unresolved), Map.of("id", batchId), row -> true)
-                        .isPresent()
+        return connections.exists(ANY_THEN_TASK.formatted(unresolved), Map.of("id", batchId))
                 || hasChild(batchId, unresolved);
     }
 
@@ -372,8 +368,6 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
 
     private boolean exists(String index, String condition, Map<String, ?> parameters) {
         String sql = "SELECT 1 FROM {batches} %s WHERE %s AND %s AND quarantined IS NOT TRUE LIMIT 1";
-        return connections
-                .queryOne(sql.formatted(index(index), condition, OWN), parameters, row -> true)
-                .isPresent();
+        return connections.exists(sql.formatted(index(index), condition, OWN), parameters);
     }
 }

@@ -12,7 +12,7 @@ import org.hatask.internal.jdbc.SqlSession;
 /**
  * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} after the last write of the transaction.
  * That write may wait for the row lock of another transaction, so only then is the order of the positions that of the commits. A task that
- * is submitted even later keeps the position of its insert, which is higher. The thread of the transaction owns the instance.
+ * is submitted even later keeps the position of its insert, which is higher. 
  */
 final class CommitOrder {
 
@@ -26,15 +26,7 @@ final class CommitOrder {
 
     private static final String ALLOW_TABLE_SCAN = "SELECT set_config('enable_seqscan', 'on', TRUE)";
 
-    private final ApplicationTransaction.Joinable transaction;
-    private final String task;
-    private final Lane.Id lane;
-
-    private CommitOrder(ApplicationTransaction.Joinable transaction, TaskRecord first, EncryptedColumns encrypted) {
-        this.transaction = transaction;
-        task = first.task();
-        lane = LaneSignals.laneOf(first, encrypted);
-    }
+    private CommitOrder() {}
 
     /** Registers tasks that the transaction has tried to insert. A task that was not inserted has no row, and changes nothing. */
     static void register(
@@ -47,20 +39,18 @@ final class CommitOrder {
         }
         List<String> ids = transaction.orderedTasks();
         if (ids.isEmpty()) {
-            transaction.beforeCommit(new CommitOrder(transaction, ordered.get(0), encrypted)::finish);
+            Lane.Id lane = LaneSignals.laneOf(ordered.get(0), encrypted); transaction.beforeCommit(() -> transaction.write(lane.task(), session -> setPositions(session, lane, ids)));
         }
         ordered.forEach(task -> ids.add(task.id()));
     }
 
-    private void finish() {
-        transaction.write(task, this::setPositions);
-    }
 
-    private boolean setPositions(SqlSession session) throws SQLException {
+
+    private static boolean setPositions(SqlSession session, Lane.Id lane, List<String> ids) throws SQLException {
         boolean avoidsScan = session.database() == Database.POSTGRESQL
                 && !session.query(AVOID_TABLE_SCAN, Map.of(), row -> true).isEmpty();
         Map<String, Long> positions =
-                LaneSignals.positions(session, new LaneSignals.Signal(lane, null), transaction.orderedTasks());
+                LaneSignals.positions(session, new LaneSignals.Signal(lane, null), ids);
         session.batch(
                 SET_POSITION, positions.entrySet(), each -> Map.of("id", each.getKey(), "place", each.getValue()));
         if (avoidsScan) {

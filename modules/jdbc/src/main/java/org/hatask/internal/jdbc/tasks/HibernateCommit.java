@@ -10,13 +10,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * Runs an action inside Hibernate's commit: after the flush, forced version increments and audit records, and before the COMMIT statement.
  * Hibernate alone determines whether it flushes, and the exceptions of the flush take their usual path. Needs Hibernate and spring-orm.
  */
-final class HibernateCommit implements Synchronization {
+record HibernateCommit(Runnable action) implements Synchronization {
 
-    private final Runnable action;
 
-    private HibernateCommit(Runnable action) {
-        this.action = action;
-    }
+
 
     /** Returns false, and never runs the action, if no session of this thread has a transaction on the connection. */
     static boolean runAfterFlush(Connection connection, Runnable action) {

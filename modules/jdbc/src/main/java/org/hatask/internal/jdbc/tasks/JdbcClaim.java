@@ -1,5 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
+import org.hatask.internal.durable.model.TaskAttempt;
+import java.util.function.UnaryOperator;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -193,7 +195,10 @@ final class JdbcClaim {
                 """.formatted(leftToOthersMillis);
     }
 
-    static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
+    /** Returns the parameters of {@link #claimable} that are the same for all tasks, together with the given ones. */
+static Map<String, Object> parameters(ClaimRequest request, Map<String, ?> others) { Map<String, Object> parameters = new HashMap<>(others); parameters.put("maxNodeDeaths", request.maxNodeDeaths()); parameters.put("node", request.holder().nodeId()); parameters.put("worker", request.holder().worker()); return parameters; }
+
+static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
         return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
     }
 
@@ -210,32 +215,8 @@ final class JdbcClaim {
             estimate *= 10;
         }
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
-        Map<String, Object> parameters = new HashMap<>();
-        parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
-        parameters.putAll(Map.of(
-                "leftToOthers",
-                tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new),
-                "attempts",
-                tasks.stream()
-                        .map(task -> TaskJson.writeAttempts(List.of(request.newAttempt(task, now))))
-                        .toArray(String[]::new),
-                "excusedAttempts",
-                tasks.stream()
-                        .map(task -> TaskJson.writeAttempts(
-                                List.of(request.newAttempt(task, now).asExcused())))
-                        .toArray(String[]::new),
-                "overdueBefore",
-                overdueBefore,
-                "inAdvance",
-                request.inAdvance(),
-                "worker",
-                request.holder().worker(),
-                "maxNodeDeaths",
-                request.maxNodeDeaths(),
-                "node",
-                request.holder().nodeId(),
-                "atMost",
-                request.atMost()));
+        Map<String, Object> parameters = parameters(request, Map.of("overdueBefore", overdueBefore, "inAdvance", request.inAdvance(), "atMost", request.atMost())); parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
+        parameters.put("leftToOthers", tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new)); parameters.put("attempts", newAttempts(UnaryOperator.identity())); parameters.put("excusedAttempts", newAttempts(TaskAttempt::asExcused));
         parameters.put(
                 "startTasks", starts.stream().map(ClaimPositions.Start::task).toArray(String[]::new));
         parameters.put(
@@ -250,7 +231,9 @@ final class JdbcClaim {
                 .select(sql.replace("{estimate}", Long.toString(estimate)), parameters);
     }
 
-    private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
+    private String[] newAttempts(UnaryOperator<TaskAttempt> change) { return request.tasks().values().stream().map(task -> TaskJson.writeAttempts(List.of(change.apply(request.newAttempt(task, now))))).toArray(String[]::new); }
+
+private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
         for (List<QueueRange> ofRank : rangesByRank(DueQueues.find(session, request))) {
             for (int from = 0; from < ofRank.size(); from += RANGES_PER_STATEMENT) {
@@ -307,15 +290,7 @@ final class JdbcClaim {
 
     private List<ClaimCandidate> candidates(SqlSession session, List<QueueRange> from, QueueWindow window)
             throws SQLException {
-        Map<String, Object> parameters = new HashMap<>(Map.of(
-                "maxNodeDeaths",
-                request.maxNodeDeaths(),
-                "node",
-                request.holder().nodeId(),
-                "worker",
-                request.holder().worker(),
-                "size",
-                window.size(request.atMost())));
+        Map<String, Object> parameters = parameters(request, Map.of("size", window.size(request.atMost())));
         for (int i = 0; i < from.size(); i++) {
             TaskQueue queue = from.get(i).queue();
             parameters.put("task" + i, queue.task());

@@ -100,7 +100,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
              ORDER BY {h2 cluster, waiting,} expires_at}
             """.formatted(PAYLOAD_BYTES);
 
-    private final int maxPayload;
+    
 
     private final Semaphore keyedInsertPermits = new Semaphore(REQUEST_CONNECTIONS - 1);
     private final WorkerTable workers;
@@ -141,16 +141,16 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = ConnectionSource.of(dataSource);
             TaskStoreConnections requests = new TaskStoreConnections(
-                    new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings);
+                    new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings, null);
             return new Pools(
                     requests,
-                    requests.withPool(new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED)),
-                    requests.withPool(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED)));
+                    new TaskStoreConnections(new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED), settings, requests),
+                    new TaskStoreConnections(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), settings, requests));
         }
     }
 
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
-        maxPayload = settings.maxPayload();
+        
         connections = forWorker ? pools.worker() : pools.requests();
 
         workers = new WorkerTable(connections, pools.leases());
@@ -245,7 +245,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     // Submitting and finding
 
     @Override
-    public boolean fits(TaskRecord task) {
+    public boolean fits(TaskRecord task) { int maxPayload = connections.settings().maxPayload();
         return task.arguments().length() <= maxPayload
                 && (task.result() == null || task.result().length() <= maxPayload);
     }
@@ -293,7 +293,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         if (!fits(task)) {
             throw new TaskStoreException(
                     "The arguments of task " + task.task() + " are too large: "
-                            + task.arguments().length() + " characters of JSON, at most " + maxPayload
+                            + task.arguments().length() + " characters of JSON, at most " + connections.settings().maxPayload()
                             + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
                     null);
         }
@@ -407,9 +407,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public long serverId() {
-        return connections
-                .query("SELECT {serverId}", Map.of(), row -> row.getLong(1))
-                .get(0);
+        return connections.queryLong("SELECT {serverId}", Map.of());
     }
 
     @Override

@@ -24,7 +24,7 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
  * it is idle for {@value #IDLE_SECONDS} seconds, so that a frozen node cannot keep the row locked. The thread of the transaction owns the
  * instance.
  */
-final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
+record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) implements JournalStore.TaskTransaction {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskTransaction.class);
 
@@ -58,13 +58,8 @@ final class JdbcTaskTransaction implements JournalStore.TaskTransaction {
     /** Waits for a locked row, because the transaction cannot try again later. */
     private static final String SUCCEED_IN_POSTGRESQL = TaskUpdates.SUCCEED_IN_POSTGRESQL.replace(" SKIP LOCKED", "");
 
-    private final ApplicationTransaction.Joinable transaction;
-    private final JournalTables journal;
 
-    JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) {
-        this.transaction = transaction;
-        this.journal = journal;
-    }
+
 
     @Override
     public Object identity() {

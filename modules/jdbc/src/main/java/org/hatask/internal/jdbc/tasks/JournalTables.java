@@ -118,9 +118,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
 
     @Override
     public long checkpointNo(String taskId) {
-        return connections
-                .queryOne(SELECT_NUMBER, Map.of("id", taskId), row -> row.getLong(1))
-                .orElse(0L);
+        return connections.queryLong(SELECT_NUMBER, Map.of("id", taskId));
     }
 
     private Map<String, ?> parameters(Entry entry) {
@@ -161,9 +159,7 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
 
     @Override
     public boolean hasCheckpoint(String taskId) {
-        return connections
-                .queryOne("SELECT 1 FROM {checkpoints} WHERE id = :id", Map.of("id", taskId), row -> true)
-                .isPresent();
+        return connections.exists("SELECT 1 FROM {checkpoints} WHERE id = :id", Map.of("id", taskId));
     }
 
     @Override

@@ -130,7 +130,7 @@ final class LaneTasks {
             tasks.putAll(SubqueryBatch.byItem(
                     session,
                     keyed ? FIRST_OF_KEY : FIRST_WITHOUT_KEY,
-                    common(Map.of("size", atMostEach)),
+                    JdbcClaim.parameters(request, Map.of("size", atMostEach)),
                     lanes.stream().filter(lane -> keyed != lane.key().equals(Lane.NO_KEY)),
                     lane -> parameters(lane.task(), LaneTable.parameters(lane)),
                     Candidate::read));
@@ -150,7 +150,7 @@ final class LaneTasks {
         Map<Search, List<Candidate>> found = SubqueryBatch.byItem(
                 session,
                 HEAD,
-                common(Map.of()),
+                JdbcClaim.parameters(request, Map.of()),
                 lanes.stream()
                         .flatMap(lane -> usage.orderedWith(lane.task()).stream().map(task -> new Search(lane, task))),
                 search -> parameters(search.lane.task(), Map.of("key", search.lane.key(), "task", search.task)),
@@ -170,7 +170,7 @@ final class LaneTasks {
                     .map(Candidate::id)
                     .toList();
             for (List<String> batch : SqlSession.partition(ids)) {
-                locked.addAll(session.query(LOCK, parameters(name, common(Map.of("ids", batch))), Candidate::read));
+                locked.addAll(session.query(LOCK, parameters(name, JdbcClaim.parameters(request, Map.of("ids", batch))), Candidate::read));
             }
         }
         locked.retainAll(Set.copyOf(tasks));
@@ -192,14 +192,7 @@ final class LaneTasks {
         claimed.tasks().addAll(changed);
     }
 
-    /** Adds the parameters that are the same for all tasks. */
-    private Map<String, Object> common(Map<String, ?> others) {
-        Map<String, Object> parameters = new HashMap<>(others);
-        parameters.put("maxNodeDeaths", request.maxNodeDeaths());
-        parameters.put("node", request.holder().nodeId());
-        parameters.put("worker", request.holder().worker());
-        return parameters;
-    }
+
 
     /** Adds the parameters that determine whether a task of this name is claimable. */
     private Map<String, Object> parameters(String task, Map<String, ?> others) {

@@ -149,7 +149,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public boolean isOpen(String taskId) {
-        return connections.queryOne(IS_OPEN, Map.of("id", taskId), row -> true).isPresent();
+        return connections.exists(IS_OPEN, Map.of("id", taskId));
     }
 
     /** Encrypts some of the rows that have an older key or none with the current key, and returns their number. */
@@ -170,7 +170,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     private long count(String condition) {
         String sql = "SELECT COUNT(*) FROM {schedules} WHERE cluster = {cluster} AND " + condition;
-        return connections.query(sql, Map.of(), row -> row.getLong(1)).get(0);
+        return connections.queryLong(sql, Map.of());
     }
 
     /** Returns the valid rows of a query, and quarantines the others. */

@@ -16,7 +16,7 @@ import org.springframework.jdbc.support.SQLExceptionTranslator;
 import org.springframework.util.StringUtils;
 
 /** Translates SQL exceptions into task store exceptions, whose messages include a remedy. */
-final class SqlErrors {
+record SqlErrors(JdbcStoreSettings settings) {
 
     private static final int ER_NET_PACKET_TOO_LARGE = 1153;
 
@@ -24,12 +24,9 @@ final class SqlErrors {
     private static final Set<String> PACKET_EXCEPTIONS = Set.of(
             "com.mysql.cj.jdbc.exceptions.PacketTooBigException", "org.mariadb.jdbc.export.MaxAllowedPacketException");
 
-    private final SQLExceptionTranslator translator = new SQLExceptionSubclassTranslator();
-    private final JdbcStoreSettings settings;
+    private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
-    SqlErrors(JdbcStoreSettings settings) {
-        this.settings = settings;
-    }
+
 
     /**
      * Translates the error of a failed statement. The error is permanent only if the database rejects the values. Every
@@ -37,7 +34,7 @@ final class SqlErrors {
      * state.
      */
     TaskStoreException translate(SQLException e, @Nullable Database database) {
-        DataAccessException translated = translator.translate("durable tasks", null, e);
+        DataAccessException translated = TRANSLATOR.translate("durable tasks", null, e);
         if (SqlStates.isSchemaError(e) || translated instanceof BadSqlGrammarException) {
             return settings.schema()
                     .problem(settings.dataSourceName(), database == null ? Database.OTHER : database, e);

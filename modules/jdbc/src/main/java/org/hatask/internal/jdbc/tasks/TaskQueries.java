@@ -173,9 +173,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     long countQuarantined() {
-        return connections
-                .query(COUNT_QUARANTINED, Map.of("atMost", TaskCounts.CAP), row -> row.getLong(1))
-                .get(0);
+        return connections.queryLong(COUNT_QUARANTINED, Map.of("atMost", TaskCounts.CAP));
     }
 
     private Map<String, Duration> oldestDue(List<String> names) {

@@ -89,34 +89,15 @@ final class TaskStoreConnections implements AutoCloseable {
         TRANSACTION
     }
 
-    TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings) {
-        this(
-                pool,
-                settings,
-                new EncryptedColumns(settings),
-                new AtomicBoolean(),
-                new AtomicReference<>(StoreTime.OF_DATABASE));
-    }
 
-    private TaskStoreConnections(
-            ConnectionQuota pool,
-            JdbcStoreSettings settings,
-            EncryptedColumns encryptedColumns,
-            AtomicBoolean tablesChecked,
-            AtomicReference<StoreTime> time) {
-        this.time = time;
-        this.pool = pool;
-        this.settings = settings;
-        this.tablesChecked = tablesChecked;
-        this.encryptedColumns = encryptedColumns;
+
+    /** @param first the instance for the first pool of the same store; null for that pool itself */
+TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings, @Nullable TaskStoreConnections first) { this.pool = pool; this.settings = settings; time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time; tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked; encryptedColumns = first == null ? new EncryptedColumns(settings) : first.encryptedColumns;
         errors = new SqlErrors(settings);
         defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
 
-    /** Returns an instance that accesses the same tables through another pool. */
-    TaskStoreConnections withPool(ConnectionQuota other) {
-        return new TaskStoreConnections(other, settings, encryptedColumns, tablesChecked, time);
-    }
+
 
     StoreTime time() {
         return Objects.requireNonNull(time.get());
@@ -131,7 +112,12 @@ final class TaskStoreConnections implements AutoCloseable {
         return runAutoCommit(session -> session.query(sql, parameters, mapper));
     }
 
-    /** Runs one query that selects at most one row. */
+    /** Runs one query that selects a number. Returns 0 if there is no row. */
+long queryLong(String sql, Map<String, ?> parameters) { return queryOne(sql, parameters, row -> row.getLong(1)).orElse(0L); }
+
+boolean exists(String sql, Map<String, ?> parameters) { return queryOne(sql, parameters, row -> true).isPresent(); }
+
+/** Runs one query that selects at most one row. */
     <T> Optional<T> queryOne(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
         return query(sql, parameters, mapper).stream().findFirst();
     }

@@ -65,7 +65,7 @@ final class VacuumWatch {
             return null;
         }
         long deadRows =
-                connections.query(DEAD_ROWS, Map.of(), row -> row.getLong(1)).get(0);
+                connections.queryLong(DEAD_ROWS, Map.of());
         Optional<Holder> oldest = deadRows < MIN_DEAD_ROWS
                 ? Optional.empty()
                 : connections.queryOne(OLDEST_HOLDER, Map.of(), Holder::read);

@@ -938,7 +938,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     store.submit(some);
                     submitted += 10;
                 }
-                List<TaskRecord> running = store.claim(new ClaimRequest(me, ALL, Duration.ZERO, 7, false));
+                List<TaskRecord> running = store.claim(new ClaimRequest(me, ALL, Duration.ZERO, 7, false, List.of(), null, Integer.MAX_VALUE));
                 running.forEach(task -> assertThat(started.add(task.id())).isTrue());
                 List<TaskRecord> done = running.stream()
                         .map(task -> Transitions.markSucceeded(task, store.now(), "1"))

@@ -99,7 +99,7 @@ final class JdbcTaskStoreLoad {
                 Map.of("mail", BuiltInStoreConformanceTest.WANTED),
                 Duration.ZERO,
                 batch,
-                false);
+                false, List.of(), null, Integer.MAX_VALUE);
         int done = 0;
         List<TaskRecord> running = store.claim(request);
         while (!running.isEmpty()) {

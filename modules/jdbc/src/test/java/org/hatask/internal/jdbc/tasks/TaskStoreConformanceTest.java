@@ -71,7 +71,7 @@ public abstract class TaskStoreConformanceTest {
 
     static final Duration LEASE = Duration.ofSeconds(60);
 
-    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN);
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false);
     static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     private TaskStore store;
@@ -403,10 +403,10 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord claimed = store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"),
-                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN)),
+                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false)),
                         Duration.ZERO,
                         1,
-                        false))
+                        false, List.of(), null, Integer.MAX_VALUE))
                 .get(0);
         assertThat(claimed.onFailure()).isEqualTo("first");
         change(succeeded(change(claimed.withOnFailure("zweiter ä")), store.now(), "1"));
@@ -743,10 +743,10 @@ public abstract class TaskStoreConformanceTest {
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(failed(running, store.now(), why, Duration.ZERO));
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n1"), Map.of("mail", wantedBy("n2")), Duration.ofHours(1), 10, false)))
+                        new Lease("w.1", "n1"), Map.of("mail", wantedBy("n2")), Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
                 .isEmpty();
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.2", "n2"), Map.of("mail", wantedBy("n1")), Duration.ofHours(1), 10, false)))
+                        new Lease("w.2", "n2"), Map.of("mail", wantedBy("n1")), Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
                 .hasSize(1);
     }
 
@@ -759,7 +759,7 @@ public abstract class TaskStoreConformanceTest {
             change(failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, Duration.ofHours(1), 10, false)))
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
                 .extracting(TaskRecord::task)
                 .containsExactly("bill");
     }
@@ -989,7 +989,7 @@ public abstract class TaskStoreConformanceTest {
         change(dismissed(mails.get(0)));
         change(cancel(parked, start));
         assertThat(store.failedRuns(10))
-                .containsExactlyInAnyOrder(FailedRun.of(mails.get(1)), FailedRun.of(mails.get(2)), FailedRun.of(last));
+                .containsExactlyInAnyOrder(failedRun(mails.get(1)), failedRun(mails.get(2)), failedRun(last));
         assertThat(store.prune(store.now(), 10)).isEqualTo(2);
     }
 
@@ -1272,11 +1272,11 @@ public abstract class TaskStoreConformanceTest {
 
     /** Describes a task that another node may also execute. */
     private static ClaimRequest.Claimable wantedBy(String other) {
-        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN);
+        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN, false);
     }
 
     static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
-        return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false);
+        return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
     }
 
     private List<String> pages(@Nullable String task, Set<TaskState> states, int size) {
@@ -1407,7 +1407,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(find("failed").failures()).isOne();
         assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");
         assertThat(store.claim(
-                        new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false)))
+                        new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false, List.of(), null, Integer.MAX_VALUE)))
                 .extracting(TaskRecord::id)
                 .containsExactly("interrupted");
     }
@@ -1417,7 +1417,7 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         submit(task("mail").build(store));
         ClaimRequest inAdvance =
-                new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, true);
+                new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, true, List.of(), null, Integer.MAX_VALUE);
 
         for (int claimNo = 1; claimNo <= 3; claimNo++) {
             TaskRecord claimed = store.claim(inAdvance).get(0);
@@ -1429,4 +1429,6 @@ public abstract class TaskStoreConformanceTest {
             assertThat(lost.nodeDeaths()).isEqualTo(claimNo - 1);
         }
     }
+
+private static FailedRun failedRun(TaskRecord task) { return new FailedRun(task.task(), task.id(), task.failedAt()); }
 }

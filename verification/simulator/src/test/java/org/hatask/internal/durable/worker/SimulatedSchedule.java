@@ -248,10 +248,10 @@ public final class SimulatedSchedule {
                     new Lease(worker, view.self().id()),
                     job.names().stream()
                             .collect(Collectors.toMap(
-                                    name -> name, name -> new ClaimRequest.Claimable(0, others, onNodeLoss))),
+                                    name -> name, name -> new ClaimRequest.Claimable(0, others, onNodeLoss, false))),
                     Duration.ofSeconds(1),
                     1,
-                    false);
+                    false, List.of(), null, Integer.MAX_VALUE);
             for (TaskRecord claimed : workerStore.claim(request)) {
                 onRunStarted(this, claimed);
                 run = claimed;
