@@ -47,12 +47,12 @@ final class StoreInternals {
 
     /** Returns the number of nodes that have a lease in the task store. */
     static int countLeases(ApplicationContext node) {
-        return node.getBean(TaskStore.class).workers().size();
+        return node.getBean(TaskStore.class).workers().ids().size();
     }
 
     /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
     static void endLease(ApplicationContext survivor, HaNode lost) {
-        survivor.getBean(TaskStore.class).releaseNode(lost.incarnation(), /* hasDied= */ true);
+        survivor.getBean(TaskStore.class).workers().releaseNode(lost.incarnation(), /* hasDied= */ true);
     }
 
     /** Deletes the staged {@code then} task of a batch. */
@@ -79,6 +79,7 @@ final class StoreInternals {
         }
         return frames.stream()
                 .filter(frame -> frame.getClassName().equals(JdbcTaskStore.class.getName())
+                        || frame.getClassName().endsWith(".WorkerTable")
                         || frame.getClassName().endsWith(".BatchTable")
                         || frame.getClassName().endsWith(".ScheduleTable"))
                 .reduce((inner, outer) -> outer)

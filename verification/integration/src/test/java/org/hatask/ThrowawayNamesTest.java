@@ -95,7 +95,7 @@ class ThrowawayNamesTest {
         }
 
         await().ignoreException(ConcurrentModificationException.class).untilAsserted(() -> {
-            assertThat(survivor.bean(TaskStore.class).workers()).hasSize(1);
+            assertThat(survivor.bean(TaskStore.class).workers().ids()).hasSize(1);
             Map<String, String> texts = reachableTexts(survivor);
             assertThat(texts).containsKeys("pod-%04d".formatted(GENERATIONS - 1), "ha-task-n1");
             texts.keySet().removeIf(text -> oldNames.entrySet().stream()

@@ -11,6 +11,7 @@ import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.spi.StoreUnavailableException;
@@ -36,7 +37,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
 
     /** The parts of the store, which have the same faults. */
     private static final Set<Class<?>> PARTS =
-            Set.of(ScheduleStore.class, JournalStore.class, JournalStore.TaskTransaction.class);
+            Set.of(WorkerStore.class, ScheduleStore.class, JournalStore.class, JournalStore.TaskTransaction.class);
 
     private final MovableClock clock;
 
@@ -107,7 +108,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
             throw new StoreUnavailableException("This node is cut off from the task store.", null);
         }
         if (method.getName().equals("register") && arguments != null) {
-            releaseRegistration = () -> ((TaskStore) store).release(String.valueOf(arguments[0]));
+            releaseRegistration = () -> ((WorkerStore) store).release(String.valueOf(arguments[0]));
         }
         try {
             return method.invoke(store, arguments);

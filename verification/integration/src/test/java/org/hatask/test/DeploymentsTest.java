@@ -220,14 +220,14 @@ class DeploymentsTest {
     @Test
     void aNodeThatHasEndedLeavesNoLeaseToWaitFor() {
         TaskStore store = cluster.node("n1").bean(TaskStore.class);
-        await().until(() -> store.workers().size() == 2);
+        await().until(() -> store.workers().ids().size() == 2);
         cluster.moveClock(Duration.ofSeconds(2));
 
         cluster.stop("n1");
         cluster.kill("n2");
         cluster.restart("n1");
 
-        assertThat(cluster.node("n1").bean(TaskStore.class).workers()).hasSize(1);
+        assertThat(cluster.node("n1").bean(TaskStore.class).workers().ids()).hasSize(1);
     }
 
     @Test

@@ -125,7 +125,8 @@ final class DurableRuntime {
                 new TaskChanges(target, handlers::handlerFor, this::announce, activity::countChange, batches::restart);
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
-        awaited = new AwaitedTasks(store, dependencies); Successors successors = new Successors(reservedStore);
+        awaited = new AwaitedTasks(store, dependencies);
+        Successors successors = new Successors(reservedStore);
         worker = new TaskWorker(
                 reservedWriter,
                 storeMonitor,
@@ -158,7 +159,6 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, registry, dependencies.mastership(), activity);
 
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
-        
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -222,8 +222,6 @@ final class DurableRuntime {
         }
         return awaited.register(taskId, result);
     }
-
-
 
     private void wakeWorker() {
         worker.wake();

@@ -11,8 +11,6 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BiFunction;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
@@ -291,9 +289,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
      * @throws HaException if the manager is not running
      */
     public Schedules schedules() {
-        return running()
-                .schedules
-                .schedules();
+        return running().schedules.schedules();
     }
 
     /**
@@ -314,9 +310,11 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         return running().batches;
     }
 
-    private DurableRuntime running() { return runtime.orElseThrow(() -> new HaException(notRunningReason())); }
+    private DurableRuntime running() {
+        return runtime.orElseThrow(() -> new HaException(notRunningReason()));
+    }
 
-Optional<Batches> batchesIfRunning() {
+    Optional<Batches> batchesIfRunning() {
         return runtime.map(current -> current.batches);
     }
 
@@ -344,7 +342,8 @@ Optional<Batches> batchesIfRunning() {
     }
 
     private Optional<TaskChange> write(BulkChange.Action action, String taskId, UnaryOperator<TaskRecord> rule) {
-        return runtime.filter(current -> action == BulkChange.Action.RETRY).map(current -> current.batches.restart(taskId, rule))
+        return runtime.filter(current -> action == BulkChange.Action.RETRY)
+                .map(current -> current.batches.restart(taskId, rule))
                 .orElseGet(() -> store().change(taskId, rule));
     }
 
@@ -368,7 +367,12 @@ Optional<Batches> batchesIfRunning() {
     /** Executes one step of a command for all tasks that the filter matches. */
     public BulkChange.Result changeAll(
             BulkChange.Action action, TaskFilter filter, TaskQuery.@Nullable Position after) {
-        BulkChange.Result result = new BulkChange(store(), filter.and(task -> allows(action, task)), task -> apply(action, task), task -> action == BulkChange.Action.RETRY && task.batch() != null, (id, rule) -> write(action, id, rule),
+        BulkChange.Result result = new BulkChange(
+                        store(),
+                        filter.and(task -> allows(action, task)),
+                        task -> apply(action, task),
+                        task -> action == BulkChange.Action.RETRY && task.batch() != null,
+                        (id, rule) -> write(action, id, rule),
                         this::onChanged)
                 .run(search(filter, after, BulkChange.MAX_TASKS), System::nanoTime);
         if (result.next() == null) {
@@ -424,8 +428,6 @@ Optional<Batches> batchesIfRunning() {
                 && runtime.filter(current -> current.limits.isOrdered(task.task()))
                         .isPresent();
     }
-
-
 
     /** Dismisses the failures of all schedules of this name, and returns their number. */
     public int dismissSchedules(String task) {
@@ -581,15 +583,26 @@ Optional<Batches> batchesIfRunning() {
         runtime.ifPresent(current -> current.onChanged(task));
     }
 
+    /** Changes a stored task. Returns empty if the task does not exist or the action is illegal. */
+    private Optional<TaskRecord> change(String taskId, BulkChange.Action action) {
+        UnaryOperator<TaskRecord> rule = task -> {
+            try {
+                return apply(action, task);
+            } catch (IllegalTransitionException e) {
+                return task;
+            }
+        };
+        Optional<TaskRecord> changed = write(action, taskId, rule).map(TaskChange::after);
+        changed.ifPresent(this::onChanged);
+        return changed;
+    }
 
-
-/** Changes a stored task. Returns empty if the task does not exist or the action is illegal. */
-private Optional<TaskRecord> change(String taskId, BulkChange.Action action) {
-UnaryOperator<TaskRecord> rule = task -> { try { return apply(action, task); } catch (IllegalTransitionException e) { return task; } };
-Optional<TaskRecord> changed = write(action, taskId, rule).map(TaskChange::after); changed.ifPresent(this::onChanged); return changed; }
-
-private TaskRecord apply(BulkChange.Action action, TaskRecord task) { return switch (action) {
-case RETRY -> Transitions.retry(task, store().now()); case CANCEL -> Transitions.cancel(task, store().now());
-// A dismissal would let the key skip a failed task unnoticed, or hide a parked task that halts the key.
-case DISMISS -> haltsKey(task) ? task : Transitions.dismissFailure(task); }; }
+    private TaskRecord apply(BulkChange.Action action, TaskRecord task) {
+        return switch (action) {
+            case RETRY -> Transitions.retry(task, store().now());
+            case CANCEL -> Transitions.cancel(task, store().now());
+            // A dismissal would let the key skip a failed task unnoticed, or hide a parked task that halts the key.
+            case DISMISS -> haltsKey(task) ? task : Transitions.dismissFailure(task);
+        };
+    }
 }

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.Predicate;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.spi.StoreUnavailableException;
 
 /** Simulates one node's unreliable connection to a shared task store. Requests or responses can be lost. Thread-safe. */
@@ -42,27 +43,33 @@ public final class FlakyStore {
     }
 
     public TaskStore store() {
-        return (TaskStore) Proxy.newProxyInstance(
-                TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("reserved")) {
-                        return proxy;
-                    }
-                    NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
-                    boolean local = method.getDeclaringClass() == Object.class
-                            || method.getName().equals("journal");
-                    if (state == NetworkState.DISCONNECTED && !local) {
-                        throw new StoreUnavailableException("cut off", null);
-                    }
-                    Object result;
-                    try {
-                        result = method.invoke(target, arguments);
-                    } catch (InvocationTargetException e) {
-                        throw e.getTargetException();
-                    }
-                    if (state == NetworkState.RESPONSES_LOST && !local) {
-                        throw new StoreUnavailableException("the answer got lost", null);
-                    }
-                    return result;
-                });
+        return (TaskStore) wrap(TaskStore.class, target);
+    }
+
+    private Object wrap(Class<?> type, Object part) {
+        return Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> {
+            if (method.getReturnType() == WorkerStore.class) {
+                return wrap(WorkerStore.class, target.workers());
+            }
+            if (method.getName().equals("reserved")) {
+                return proxy;
+            }
+            NetworkState state = affectedMethods.test(method.getName()) ? networkState : NetworkState.CONNECTED;
+            boolean local = method.getDeclaringClass() == Object.class
+                    || method.getName().equals("journal");
+            if (state == NetworkState.DISCONNECTED && !local) {
+                throw new StoreUnavailableException("cut off", null);
+            }
+            Object result;
+            try {
+                result = method.invoke(part, arguments);
+            } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+            }
+            if (state == NetworkState.RESPONSES_LOST && !local) {
+                throw new StoreUnavailableException("the answer got lost", null);
+            }
+            return result;
+        });
     }
 }

@@ -86,15 +86,15 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return execute(template, false, sql -> JDBC.update(sql, source(parameters)));
     }
 
-    /** Runs a statement for each item, in one batch. Returns the numbers of changed rows, which are negative if unknown. */
-    public <T> int[] batch(String template, Collection<T> items, Function<T, Map<String, ?>> parameters)
+    /** Runs a statement for each item, in one batch. */
+    public <T> void batch(String template, Collection<T> items, Function<T, Map<String, ?>> parameters)
             throws SQLException {
         if (items.isEmpty()) {
-            return new int[0];
+            return;
         }
         SqlParameterSource[] sources =
                 items.stream().map(parameters).map(this::source).toArray(SqlParameterSource[]::new);
-        return execute(template, true, sql -> JDBC.batchUpdate(sql, sources));
+        execute(template, true, sql -> JDBC.batchUpdate(sql, sources));
     }
 
     /** Prepares a statement and passes the statement to the callback for execution. */

@@ -82,7 +82,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     }
 
     public void register(String worker) {
-        storeUnderTest().register(worker, "n1", "i1", LEASE);
+        storeUnderTest().workers().register(worker, "n1", "i1", LEASE);
     }
 
     /** Returns the tasks that have not started, whether or not they are due. */
@@ -96,7 +96,8 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
     }
 
     public static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
-        return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
+        return new ClaimRequest(
+                new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
     }
 
     /** Retries an assertion that depends on another view of the store, or on the passing of time. */

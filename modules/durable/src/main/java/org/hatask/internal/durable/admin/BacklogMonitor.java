@@ -114,7 +114,10 @@ public final class BacklogMonitor {
 
     private void logChanges() {
         Set<String> names = unrunnable.stream().map(UnrunnableTasks::task).collect(Collectors.toSet());
-        loggedNames.stream().filter(name -> !names.contains(name)).forEach(name -> log.info("Durable tasks '{}' no longer wait for a suitable node", name)); loggedNames.retainAll(names);
+        loggedNames.stream()
+                .filter(name -> !names.contains(name))
+                .forEach(name -> log.info("Durable tasks '{}' no longer wait for a suitable node", name));
+        loggedNames.retainAll(names);
         unrunnable.stream().filter(tasks -> loggedNames.add(tasks.task())).forEach(BacklogMonitor::logUnrunnable);
     }
 
@@ -123,8 +126,6 @@ public final class BacklogMonitor {
                 .filter(tasks -> tasks.due() > 0)
                 .collect(Collectors.toMap(WaitingTasks::task, WaitingTasks::due, Long::sum));
     }
-
-
 
     private static void logUnrunnable(UnrunnableTasks tasks) {
         log.warn(

@@ -1,10 +1,8 @@
 package org.hatask.internal.durable.admin;
 
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -13,7 +11,6 @@ import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a
@@ -25,8 +22,6 @@ public final class FailureCache {
 
     private volatile List<TaskFailures> storedFailures = List.of();
     private volatile List<HaltedKeys> haltedKeys = List.of();
-
-    
 
     public List<TaskFailures> failures() {
         return storedFailures;
@@ -42,19 +37,22 @@ public final class FailureCache {
                 .sorted(FailedRun.OLDEST)
                 .collect(Collectors.groupingBy(FailedRun::task, TreeMap::new, Collectors.toList()));
         List<TaskFailures> found = new ArrayList<>();
-        
+
         byTask.forEach((task, runs) -> {
-            Optional<TaskRecord> newest = store.summaries(List.of(runs.get(runs.size() - 1).id())).stream().findFirst();
-String error = newest.map(TaskRecord::lastError).orElse("see the log");
-String schedule = newest.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null);
-found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error, schedule));
+            Optional<TaskRecord> newest = store
+                    .summaries(List.of(runs.get(runs.size() - 1).id()))
+                    .stream()
+                    .findFirst();
+            String error = newest.map(TaskRecord::lastError).orElse("see the log");
+            String schedule = newest.map(TaskRecord::schedule)
+                    .map(ScheduledRun::scheduleId)
+                    .orElse(null);
+            found.add(new TaskFailures(task, runs.size(), runs.get(0).failedAt(), error, schedule));
         });
         haltedKeys = orderedNames.stream()
                 .flatMap(task -> HaltedKeys.find(store, task, byTask.getOrDefault(task, List.of())).stream())
                 .toList();
-        
+
         storedFailures = List.copyOf(found);
     }
-
-
 }

@@ -29,8 +29,6 @@ public final class RequestQueue {
     private final Semaphore turn = new Semaphore(1, true);
     private final Map<Object, CompletableFuture<?>> waitingRequests = new ConcurrentHashMap<>();
 
-
-
     /**
      * Runs the request when all earlier ones have finished, and returns its result.
      *

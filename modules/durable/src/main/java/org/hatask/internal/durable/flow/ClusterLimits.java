@@ -221,7 +221,9 @@ public final class ClusterLimits {
                         overrideOf(limit.name()).isPresent(),
                         view.get().members().stream().anyMatch(node -> disagrees(node, limit)),
                         limit.tasks().stream()
-                                .mapToLong(task -> counts.byTask().getOrDefault(task, Map.of()).getOrDefault(TaskState.RUNNING, 0L))
+                                .mapToLong(task -> counts.byTask()
+                                        .getOrDefault(task, Map.of())
+                                        .getOrDefault(TaskState.RUNNING, 0L))
                                 .sum(),
                         limit.tasks().stream()
                                 .mapToLong(task -> dueCounts.getOrDefault(task, 0L))
@@ -229,8 +231,6 @@ public final class ClusterLimits {
                         counts.oldestDue(limit.tasks()::contains)))
                 .toList();
     }
-
-
 
     private static boolean disagrees(Node node, TaskLimit merged) {
         Optional<TaskLimit> own = node.limits().stream()

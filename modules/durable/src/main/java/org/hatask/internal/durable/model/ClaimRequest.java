@@ -46,8 +46,6 @@ public record ClaimRequest(
         limits = List.copyOf(limits);
     }
 
-
-
     /**
      * Describes the tasks of one name that the worker may execute.
      *
@@ -62,8 +60,6 @@ public record ClaimRequest(
         public Claimable {
             others = Set.copyOf(others);
         }
-
-
     }
 
     /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */

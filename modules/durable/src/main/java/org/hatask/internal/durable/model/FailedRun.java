@@ -2,7 +2,6 @@ package org.hatask.internal.durable.model;
 
 import java.time.Instant;
 import java.util.Comparator;
-import java.util.Objects;
 
 /**
  * Identifies a stored task with an {@linkplain TaskRecord#failedAt unresolved failure}. A <em>run</em> is the execution
@@ -17,6 +16,4 @@ public record FailedRun(String task, String id, Instant failedAt) {
     /** Orders the oldest failure first. */
     public static final Comparator<FailedRun> OLDEST =
             Comparator.comparing(FailedRun::failedAt).thenComparing(FailedRun::id);
-
-
 }

@@ -6,7 +6,7 @@ import org.hatask.internal.text.OneLine;
  * Identifies the worker that has claimed a task. The lease has no expiry time of its own: it is valid as long as the
  * worker is registered in the {@link TaskStore}.
  *
- * @param worker the id of the worker, see {@link TaskStore#register}
+ * @param worker the id of the worker, see {@link WorkerStore#register}
  * @param nodeId the id of the worker's node
  */
 public record Lease(String worker, String nodeId) {

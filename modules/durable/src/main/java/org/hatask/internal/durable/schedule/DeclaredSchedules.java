@@ -94,7 +94,7 @@ final class DeclaredSchedules {
     boolean isWanted(Schedule schedule) {
         return !schedule.key().isDeclared()
                 || isDeclaredHere(schedule)
-                || schedule.declarations().hasNode(tasks.incarnations());
+                || schedule.declarations().hasNode(tasks.workers().incarnations());
     }
 
     private boolean isDeclaredHere(Schedule schedule) {
@@ -120,7 +120,7 @@ final class DeclaredSchedules {
         rows = store.declared().stream()
                 .collect(Collectors.toMap(row -> row.key().task(), row -> row));
         // Read after the rows, so that a node that has just added itself does not count as dead.
-        liveNodes = tasks.incarnations();
+        liveNodes = tasks.workers().incarnations();
         if (!liveNodes.contains(node.self().incarnation())) {
             return false;
         }

@@ -93,7 +93,10 @@ public record FailureHandlers(
         String id = ids.get();
         TaskRecord record = null;
         // A summary has no serialized exception.
-for (FailureSnapshot candidate : List.of(snapshot(run, failed, true), snapshot(run, failed.summary(), true), snapshot(run, failed.summary(), false))) {
+        for (FailureSnapshot candidate : List.of(
+                snapshot(run, failed, true),
+                snapshot(run, failed.summary(), true),
+                snapshot(run, failed.summary(), false))) {
             record = TaskRecord.submitted(
                     id,
                     own.map(task -> task.mostCommonName(cluster.view().members()))

@@ -41,8 +41,6 @@ public record FailureSnapshot(
         List.of(id, task, failure, failedAt).forEach(Objects::requireNonNull);
     }
 
-
-
     /**
      * Creates the argument of a handler.
      *

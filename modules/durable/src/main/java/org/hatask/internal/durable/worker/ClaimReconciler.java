@@ -16,6 +16,7 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,17 +64,17 @@ final class ClaimReconciler {
         requiredConfirmations.incrementAndGet();
     }
 
-    /** Compares and {@linkplain TaskStore#confirmClaims confirms} the claims if required. Returns whether this node may claim. */
+    /** Compares and {@linkplain WorkerStore#confirmClaims confirms} the claims if required. Returns whether this node may claim. */
     boolean confirmIfRequired() {
         long required = requiredConfirmations.get();
         String worker = lease.worker();
         if (confirmations < required && worker != null) {
-            long serverId = store.serverId();
+            long serverId = store.workers().serverId();
             reconcile(worker);
             // An interrupted attempt gets as much time to stop as at the end of a lease.
             long graceNanos = lease.length().toNanos() / 3;
             if (unprotected.values().stream().allMatch(since -> nanoTime.getAsLong() - since > graceNanos)) {
-                store.confirmClaims(worker, serverId);
+                store.workers().confirmClaims(worker, serverId);
                 confirmations = required;
             }
         }

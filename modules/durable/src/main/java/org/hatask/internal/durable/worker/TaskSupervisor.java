@@ -144,9 +144,9 @@ public final class TaskSupervisor implements ClusterListener {
 
     private void expireLeases() {
         Instant time = store.now();
-        if (isClockStable(time) && store.hasExpiredLeases() && holdsAfterRenewal(lease::isStable)) {
+        if (isClockStable(time) && store.workers().hasExpiredLeases() && holdsAfterRenewal(lease::isStable)) {
             // The store expires nothing if its clock has passed this time, which covers a jump after the check above.
-            store.expire(time.plus(MAX_CLOCK_JUMP));
+            store.workers().expire(time.plus(MAX_CLOCK_JUMP));
         }
     }
 
@@ -175,7 +175,7 @@ public final class TaskSupervisor implements ClusterListener {
 
     private void releaseWorkers(Set<String> incarnations, boolean haveDied) {
         for (String incarnation : incarnations) {
-            if (store.releaseNode(incarnation, haveDied)) {
+            if (store.workers().releaseNode(incarnation, haveDied)) {
                 String event = haveDied ? "has died" : "has left the cluster";
                 log.info(
                         "The node with incarnation {} {}; its durable tasks are reassigned",
@@ -195,7 +195,8 @@ public final class TaskSupervisor implements ClusterListener {
         long recovered;
         do {
             List<TaskRecord> found = store.abandoned(BATCH_SIZE);
-            List<EndedWorker> workers = found.isEmpty() ? List.of() : store.endedWorkers();
+            List<EndedWorker> workers =
+                    found.isEmpty() ? List.of() : store.workers().endedWorkers();
             List<TaskRecord> abandoned = found.stream()
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task, workers))
                     .toList();
@@ -236,7 +237,10 @@ public final class TaskSupervisor implements ClusterListener {
         for (TaskChange change : changes) {
             TaskRecord task = change.before();
             events.add(new TaskReassignedEvent(
-                    task.task(), task.id(), String.valueOf(task.lastNode()), change.after().state()));
+                    task.task(),
+                    task.id(),
+                    String.valueOf(task.lastNode()),
+                    change.after().state()));
             FailureLog.logIfFailed(task, change.after(), null);
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()
@@ -251,6 +255,4 @@ public final class TaskSupervisor implements ClusterListener {
         events.forEach(onReassigned);
         return events.size();
     }
-
-
 }

@@ -336,7 +336,7 @@ public final class TaskWorker {
     private void storeShutdown(Node self) {
         List<ClaimedTask> claimed = claimedTasks.all();
         if (!claimed.isEmpty() && claimed.stream().allMatch(runner::isExcusedByShutdown)) {
-            store.markStopping(self.incarnation());
+            store.workers().markStopping(self.incarnation());
         }
     }
 

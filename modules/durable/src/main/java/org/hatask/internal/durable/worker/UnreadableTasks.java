@@ -116,7 +116,7 @@ public final class UnreadableTasks {
                             problem -> problems.put(record.id(), problem), () -> readable.add(record.summary()));
         }
         if (!problems.isEmpty()) {
-            Set<String> running = store.incarnations();
+            Set<String> running = store.workers().incarnations();
             change(problems.keySet(), stored -> {
                 // Forgetting the stopped nodes keeps the groups few.
                 TaskRecord pruned = stored.edit(draft -> draft.unreadableOn.retainAll(running));

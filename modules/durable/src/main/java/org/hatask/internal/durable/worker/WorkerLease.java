@@ -118,7 +118,7 @@ public final class WorkerLease {
     /** Renews the lease, and returns whether it was held without a gap in the same store. */
     private boolean renewAfter(Renewal before) {
         long sendNanos = nanoTime.getAsLong();
-        RenewalResult result = store.renew(before.worker(), length, renewals);
+        RenewalResult result = store.workers().renew(before.worker(), length, renewals);
         // Measured after the response, because the renewals of other nodes may have been as slow.
         long gapNanos = nanoTime.getAsLong() - before.sentNanos();
         boolean wasHeld = result == RenewalResult.RENEWED && isHeld();
@@ -148,7 +148,7 @@ public final class WorkerLease {
     private void register(String worker) {
         long sendNanos = nanoTime.getAsLong();
         renewals = 0;
-        store.register(worker, node.id(), node.incarnation(), length);
+        store.workers().register(worker, node.id(), node.incarnation(), length);
         lastRenewal = new Renewal(worker, sendNanos, sendNanos);
     }
 
@@ -217,7 +217,7 @@ public final class WorkerLease {
         lastRenewal = null;
         if (last != null) {
             try {
-                store.release(last.worker());
+                store.workers().release(last.worker());
             } catch (RuntimeException e) {
                 log.warn(
                         "This node's lease in the task store could not be released. Other nodes take over its "

@@ -37,13 +37,13 @@ public final class TestScheduler {
 
     /** Registers the worker and declares the schedules. */
     TestScheduler start() {
-        store.register(worker, "n1", incarnation, LEASE);
+        store.workers().register(worker, "n1", incarnation, LEASE);
         declared.reconcile();
         return this;
     }
 
     void stop() {
-        store.release(worker);
+        store.workers().release(worker);
     }
 
     /** Does the periodic work once. */

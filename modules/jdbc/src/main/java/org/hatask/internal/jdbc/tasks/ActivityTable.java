@@ -25,8 +25,8 @@ record ActivityTable(TaskStoreConnections connections) {
 
     void save(ActivityRecord record, Instant keptFrom) {
         Map<String, ?> row = Map.of("minute", record.minute(), "source", record.source(), "figures", record.figures());
-        connections.runReadCommitted(session -> session.update(UPSERT, row));
-        connections.runReadCommitted(session -> session.update(DELETE, Map.of("from", keptFrom)));
+        connections.update(UPSERT, row);
+        connections.update(DELETE, Map.of("from", keptFrom));
     }
 
     List<ActivityRecord> read(Instant from, int atMost) {

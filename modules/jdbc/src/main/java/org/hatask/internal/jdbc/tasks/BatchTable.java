@@ -227,7 +227,7 @@ record BatchTable(TaskStoreConnections connections, TaskUpdates updates, Corrupt
         });
         corrupt.forEach((batch, reason) -> {
             Map<String, ?> values = Map.of("id", batch.id, "version", batch.version, "problem", CORRUPT);
-            if (connections.runReadCommitted(session -> session.update(QUARANTINE, values)) > 0) {
+            if (connections.update(QUARANTINE, values)) {
                 log.error(
                         "Batch {} is quarantined and does not continue: {}. {}", OneLine.of(batch.id), reason, CORRUPT);
             }

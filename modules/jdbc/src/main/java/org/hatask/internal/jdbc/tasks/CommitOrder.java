@@ -12,7 +12,7 @@ import org.hatask.internal.jdbc.SqlSession;
 /**
  * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} after the last write of the transaction.
  * That write may wait for the row lock of another transaction, so only then is the order of the positions that of the commits. A task that
- * is submitted even later keeps the position of its insert, which is higher. 
+ * is submitted even later keeps the position of its insert, which is higher.
  */
 final class CommitOrder {
 
@@ -39,18 +39,16 @@ final class CommitOrder {
         }
         List<String> ids = transaction.orderedTasks();
         if (ids.isEmpty()) {
-            Lane.Id lane = LaneSignals.laneOf(ordered.get(0), encrypted); transaction.beforeCommit(() -> transaction.write(lane.task(), session -> setPositions(session, lane, ids)));
+            Lane.Id lane = LaneSignals.laneOf(ordered.get(0), encrypted);
+            transaction.beforeCommit(() -> transaction.write(lane.task(), session -> setPositions(session, lane, ids)));
         }
         ordered.forEach(task -> ids.add(task.id()));
     }
 
-
-
     private static boolean setPositions(SqlSession session, Lane.Id lane, List<String> ids) throws SQLException {
         boolean avoidsScan = session.database() == Database.POSTGRESQL
                 && !session.query(AVOID_TABLE_SCAN, Map.of(), row -> true).isEmpty();
-        Map<String, Long> positions =
-                LaneSignals.positions(session, new LaneSignals.Signal(lane, null), ids);
+        Map<String, Long> positions = LaneSignals.positions(session, new LaneSignals.Signal(lane, null), ids);
         session.batch(
                 SET_POSITION, positions.entrySet(), each -> Map.of("id", each.getKey(), "place", each.getValue()));
         if (avoidsScan) {

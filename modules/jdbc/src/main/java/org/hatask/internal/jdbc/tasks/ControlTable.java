@@ -71,7 +71,7 @@ final class ControlTable {
 
     void setPaused(String task, boolean paused) {
         createMissing(Set.of(task));
-        connections.runReadCommitted(session -> session.update(SET_PAUSED, Map.of("name", task, "paused", paused)));
+        connections.update(SET_PAUSED, Map.of("name", task, "paused", paused));
     }
 
     Map<String, LimitOverride> overrides() {
@@ -109,6 +109,6 @@ final class ControlTable {
                 "count", SqlSession.nullable(rate == null ? null : rate.count(), Types.INTEGER),
                 "period",
                         SqlSession.nullable(rate == null ? null : rate.period().toMillis(), Types.BIGINT));
-        connections.runReadCommitted(session -> session.update(SET_OVERRIDE, values));
+        connections.update(SET_OVERRIDE, values);
     }
 }

@@ -12,9 +12,6 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 record HibernateCommit(Runnable action) implements Synchronization {
 
-
-
-
     /** Returns false, and never runs the action, if no session of this thread has a transaction on the connection. */
     static boolean runAfterFlush(Connection connection, Runnable action) {
         for (Object resource :

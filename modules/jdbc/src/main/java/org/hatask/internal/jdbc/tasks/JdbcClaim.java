@@ -1,7 +1,5 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.hatask.internal.durable.model.TaskAttempt;
-import java.util.function.UnaryOperator;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,9 +12,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
+import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
@@ -196,9 +196,15 @@ final class JdbcClaim {
     }
 
     /** Returns the parameters of {@link #claimable} that are the same for all tasks, together with the given ones. */
-static Map<String, Object> parameters(ClaimRequest request, Map<String, ?> others) { Map<String, Object> parameters = new HashMap<>(others); parameters.put("maxNodeDeaths", request.maxNodeDeaths()); parameters.put("node", request.holder().nodeId()); parameters.put("worker", request.holder().worker()); return parameters; }
+    static Map<String, Object> parameters(ClaimRequest request, Map<String, ?> others) {
+        Map<String, Object> parameters = new HashMap<>(others);
+        parameters.put("maxNodeDeaths", request.maxNodeDeaths());
+        parameters.put("node", request.holder().nodeId());
+        parameters.put("worker", request.holder().worker());
+        return parameters;
+    }
 
-static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
+    static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
         return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
     }
 
@@ -215,8 +221,15 @@ static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task
             estimate *= 10;
         }
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
-        Map<String, Object> parameters = parameters(request, Map.of("overdueBefore", overdueBefore, "inAdvance", request.inAdvance(), "atMost", request.atMost())); parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
-        parameters.put("leftToOthers", tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new)); parameters.put("attempts", newAttempts(UnaryOperator.identity())); parameters.put("excusedAttempts", newAttempts(TaskAttempt::asExcused));
+        Map<String, Object> parameters = parameters(
+                request,
+                Map.of("overdueBefore", overdueBefore, "inAdvance", request.inAdvance(), "atMost", request.atMost()));
+        parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
+        parameters.put(
+                "leftToOthers",
+                tasks.stream().map(task -> leftToOthersMillis(request, task)).toArray(Long[]::new));
+        parameters.put("attempts", newAttempts(UnaryOperator.identity()));
+        parameters.put("excusedAttempts", newAttempts(TaskAttempt::asExcused));
         parameters.put(
                 "startTasks", starts.stream().map(ClaimPositions.Start::task).toArray(String[]::new));
         parameters.put(
@@ -231,9 +244,13 @@ static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task
                 .select(sql.replace("{estimate}", Long.toString(estimate)), parameters);
     }
 
-    private String[] newAttempts(UnaryOperator<TaskAttempt> change) { return request.tasks().values().stream().map(task -> TaskJson.writeAttempts(List.of(change.apply(request.newAttempt(task, now))))).toArray(String[]::new); }
+    private String[] newAttempts(UnaryOperator<TaskAttempt> change) {
+        return request.tasks().values().stream()
+                .map(task -> TaskJson.writeAttempts(List.of(change.apply(request.newAttempt(task, now)))))
+                .toArray(String[]::new);
+    }
 
-private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
+    private TaskRows claimInSeveralStatements(SqlSession session) throws SQLException {
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
         for (List<QueueRange> ofRank : rangesByRank(DueQueues.find(session, request))) {
             for (int from = 0; from < ofRank.size(); from += RANGES_PER_STATEMENT) {

@@ -23,11 +23,9 @@ import org.hatask.internal.durable.batch.BatchStore;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.CleanupBlocker;
-import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.LimitOverride;
-import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskCounts;
@@ -36,6 +34,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.durable.worker.ScanBudget;
 import org.hatask.internal.jdbc.ConnectionQuota;
@@ -100,8 +99,6 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
              ORDER BY {h2 cluster, waiting,} expires_at}
             """.formatted(PAYLOAD_BYTES);
 
-    
-
     private final Semaphore keyedInsertPermits = new Semaphore(REQUEST_CONNECTIONS - 1);
     private final WorkerTable workers;
     private final JdbcTaskStore reserved;
@@ -144,13 +141,15 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                     new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), settings, null);
             return new Pools(
                     requests,
-                    new TaskStoreConnections(new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED), settings, requests),
-                    new TaskStoreConnections(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), settings, requests));
+                    new TaskStoreConnections(
+                            new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED), settings, requests),
+                    new TaskStoreConnections(
+                            new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), settings, requests));
         }
     }
 
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
-        
+
         connections = forWorker ? pools.worker() : pools.requests();
 
         workers = new WorkerTable(connections, pools.leases());
@@ -230,8 +229,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                 "control",
                 "schedules",
                 "batches")) {
-            connections.runReadCommitted(
-                    session -> session.update("DELETE FROM {" + table + "} WHERE cluster = {cluster}", Map.of()));
+            connections.update("DELETE FROM {" + table + "} WHERE cluster = {cluster}", Map.of());
         }
     }
 
@@ -245,7 +243,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     // Submitting and finding
 
     @Override
-    public boolean fits(TaskRecord task) { int maxPayload = connections.settings().maxPayload();
+    public boolean fits(TaskRecord task) {
+        int maxPayload = connections.settings().maxPayload();
         return task.arguments().length() <= maxPayload
                 && (task.result() == null || task.result().length() <= maxPayload);
     }
@@ -293,7 +292,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         if (!fits(task)) {
             throw new TaskStoreException(
                     "The arguments of task " + task.task() + " are too large: "
-                            + task.arguments().length() + " characters of JSON, at most " + connections.settings().maxPayload()
+                            + task.arguments().length() + " characters of JSON, at most "
+                            + connections.settings().maxPayload()
                             + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
                     null);
         }
@@ -396,63 +396,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     // Workers
 
     @Override
-    public void register(String worker, String nodeId, String incarnation, Duration lease) {
-        workers.register(worker, nodeId, incarnation, lease);
-    }
-
-    @Override
-    public RenewalResult renew(String worker, Duration lease, long renewals) {
-        return workers.renew(worker, lease, renewals);
-    }
-
-    @Override
-    public long serverId() {
-        return connections.queryLong("SELECT {serverId}", Map.of());
-    }
-
-    @Override
-    public void confirmClaims(String worker, long serverId) {
-        workers.confirmClaims(worker, serverId);
-    }
-
-    @Override
-    public boolean hasExpiredLeases() {
-        return workers.hasExpiredLeases();
-    }
-
-    @Override
-    public void release(String worker) {
-        workers.release(worker);
-    }
-
-    @Override
-    public boolean releaseNode(String incarnation, boolean hasDied) {
-        return workers.releaseNode(incarnation, hasDied);
-    }
-
-    @Override
-    public void markStopping(String incarnation) {
-        workers.markStopping(incarnation);
-    }
-
-    @Override
-    public void expire(Instant latest) {
-        workers.expire(latest);
-    }
-
-    @Override
-    public Set<String> workers() {
-        return workers.active("id");
-    }
-
-    @Override
-    public Set<String> incarnations() {
-        return workers.active("incarnation");
-    }
-
-    @Override
-    public List<EndedWorker> endedWorkers() {
-        return workers.ended();
+    public WorkerStore workers() {
+        return workers;
     }
 
     @Override
@@ -469,7 +414,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             return findAbandoned(atMost);
         }
         // The scan passes the dead entries of all claims. So it runs at once only if the workers have changed.
-        Set<String> registered = workers();
+        Set<String> registered = workers.ids();
         if (registered.equals(workersAtEmptyScan) && !abandonedScans.isDue()) {
             return List.of();
         }
@@ -482,7 +427,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private List<TaskRecord> findAbandoned(int atMost) {
         // A task may have been claimed by another worker between the statements, so the workers are read last.
         List<TaskRecord> tasks = loadBatch(SELECT_ABANDONED, atMost);
-        Set<String> registered = tasks.isEmpty() ? Set.of() : workers();
+        Set<String> registered = tasks.isEmpty() ? Set.of() : workers.ids();
         return tasks.stream()
                 .filter(task -> task.lease() != null
                         && !registered.contains(task.lease().worker()))

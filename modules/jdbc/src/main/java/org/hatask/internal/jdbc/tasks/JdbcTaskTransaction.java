@@ -24,7 +24,8 @@ import org.springframework.jdbc.datasource.DataSourceUtils;
  * it is idle for {@value #IDLE_SECONDS} seconds, so that a frozen node cannot keep the row locked. The thread of the transaction owns the
  * instance.
  */
-record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal) implements JournalStore.TaskTransaction {
+record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalTables journal)
+        implements JournalStore.TaskTransaction {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcTaskTransaction.class);
 
@@ -57,9 +58,6 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
 
     /** Waits for a locked row, because the transaction cannot try again later. */
     private static final String SUCCEED_IN_POSTGRESQL = TaskUpdates.SUCCEED_IN_POSTGRESQL.replace(" SKIP LOCKED", "");
-
-
-
 
     @Override
     public Object identity() {

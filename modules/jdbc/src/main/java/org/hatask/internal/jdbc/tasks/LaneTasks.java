@@ -170,7 +170,8 @@ final class LaneTasks {
                     .map(Candidate::id)
                     .toList();
             for (List<String> batch : SqlSession.partition(ids)) {
-                locked.addAll(session.query(LOCK, parameters(name, JdbcClaim.parameters(request, Map.of("ids", batch))), Candidate::read));
+                locked.addAll(session.query(
+                        LOCK, parameters(name, JdbcClaim.parameters(request, Map.of("ids", batch))), Candidate::read));
             }
         }
         locked.retainAll(Set.copyOf(tasks));
@@ -191,8 +192,6 @@ final class LaneTasks {
         TaskUpdates.writeClaims(session, changed, connections);
         claimed.tasks().addAll(changed);
     }
-
-
 
     /** Adds the parameters that determine whether a task of this name is claimable. */
     private Map<String, Object> parameters(String task, Map<String, ?> others) {

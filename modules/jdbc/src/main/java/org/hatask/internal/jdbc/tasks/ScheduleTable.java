@@ -99,7 +99,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
                 .toList();
         if (rows.size() == 1 && newTasks.isEmpty() && changedTasks.isEmpty()) {
             // Without a transaction, a node that freezes keeps no lock.
-            return connections.runReadCommitted(session -> session.update(UPDATE, rows.get(0)) > 0);
+            return connections.update(UPDATE, rows.get(0));
         }
         return connections.runInTransaction(session -> {
             boolean unchanged = true;
@@ -118,7 +118,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     @Override
     public void delete(Schedule schedule) {
         Map<String, Object> values = columns().parameters(schedule);
-        connections.runReadCommitted(session -> session.update("DELETE FROM {schedules} WHERE " + UNCHANGED, values));
+        connections.update("DELETE FROM {schedules} WHERE " + UNCHANGED, values);
     }
 
     @Override
@@ -194,7 +194,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     private void quarantine(CorruptSchedule row) {
         Map<String, Object> values = columns().parameters(row.key());
         values.put("version", row.version());
-        if (connections.runReadCommitted(session -> session.update(QUARANTINE, values)) > 0) {
+        if (connections.update(QUARANTINE, values)) {
             log.error(
                     "The row of schedule {} cannot be read: {}. The schedule does not run. Repair the row and set its column"
                             + " quarantined to false, or delete the row and store the schedule again",

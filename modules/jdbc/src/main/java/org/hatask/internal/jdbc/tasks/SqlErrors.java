@@ -26,8 +26,6 @@ record SqlErrors(JdbcStoreSettings settings) {
 
     private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
-
-
     /**
      * Translates the error of a failed statement. The error is permanent only if the database rejects the values. Every
      * other error may be temporary. For example, MariaDB reports a temporarily read-only server with a general SQL

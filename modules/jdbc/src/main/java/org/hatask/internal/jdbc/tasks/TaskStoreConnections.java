@@ -89,15 +89,16 @@ final class TaskStoreConnections implements AutoCloseable {
         TRANSACTION
     }
 
-
-
     /** @param first the instance for the first pool of the same store; null for that pool itself */
-TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings, @Nullable TaskStoreConnections first) { this.pool = pool; this.settings = settings; time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time; tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked; encryptedColumns = first == null ? new EncryptedColumns(settings) : first.encryptedColumns;
+    TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings, @Nullable TaskStoreConnections first) {
+        this.pool = pool;
+        this.settings = settings;
+        time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time;
+        tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked;
+        encryptedColumns = first == null ? new EncryptedColumns(settings) : first.encryptedColumns;
         errors = new SqlErrors(settings);
         defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
     }
-
-
 
     StoreTime time() {
         return Objects.requireNonNull(time.get());
@@ -113,11 +114,15 @@ TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings, @Nullable
     }
 
     /** Runs one query that selects a number. Returns 0 if there is no row. */
-long queryLong(String sql, Map<String, ?> parameters) { return queryOne(sql, parameters, row -> row.getLong(1)).orElse(0L); }
+    long queryLong(String sql, Map<String, ?> parameters) {
+        return queryOne(sql, parameters, row -> row.getLong(1)).orElse(0L);
+    }
 
-boolean exists(String sql, Map<String, ?> parameters) { return queryOne(sql, parameters, row -> true).isPresent(); }
+    boolean exists(String sql, Map<String, ?> parameters) {
+        return queryOne(sql, parameters, row -> true).isPresent();
+    }
 
-/** Runs one query that selects at most one row. */
+    /** Runs one query that selects at most one row. */
     <T> Optional<T> queryOne(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
         return query(sql, parameters, mapper).stream().findFirst();
     }
@@ -140,6 +145,11 @@ boolean exists(String sql, Map<String, ?> parameters) { return queryOne(sql, par
     /** Runs one statement at READ COMMITTED. The callback may run again after a rollback. */
     <T> T runReadCommitted(SqlCallback<SqlSession, T> work) {
         return run(ExecutionMode.READ_COMMITTED_STATEMENT, defaultTimeouts, work);
+    }
+
+    /** Runs one statement at READ COMMITTED, and returns whether it has changed a row. */
+    boolean update(String sql, Map<String, ?> parameters) {
+        return runReadCommitted(session -> session.update(sql, parameters) > 0);
     }
 
     /** Runs several statements in one transaction at READ COMMITTED. The callback may run again after a rollback. */

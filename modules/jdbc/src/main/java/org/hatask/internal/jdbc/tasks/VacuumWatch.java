@@ -64,8 +64,7 @@ final class VacuumWatch {
         if (connections.database() != Database.POSTGRESQL) {
             return null;
         }
-        long deadRows =
-                connections.queryLong(DEAD_ROWS, Map.of());
+        long deadRows = connections.queryLong(DEAD_ROWS, Map.of());
         Optional<Holder> oldest = deadRows < MIN_DEAD_ROWS
                 ? Optional.empty()
                 : connections.queryOne(OLDEST_HOLDER, Map.of(), Holder::read);

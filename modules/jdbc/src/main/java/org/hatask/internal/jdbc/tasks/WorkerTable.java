@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.RenewalResult;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.text.OneLine;
@@ -18,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param leaseConnections used only for a node's own lease, so that no other work delays a renewal
  */
-record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseConnections) {
+record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseConnections) implements WorkerStore {
 
     private static final Logger log = LoggerFactory.getLogger(WorkerTable.class);
 
@@ -49,13 +50,15 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
             """;
     private static final String PRUNE = "DELETE FROM {workers} WHERE cluster = {cluster} AND recover_after < :before";
 
-    void register(String id, String node, String incarnation, Duration lease) {
+    @Override
+    public void register(String id, String node, String incarnation, Duration lease) {
         Map<String, ?> values =
                 Map.of("id", id, "node", node, "incarnation", incarnation, "lease", lease.toMillis(), "renewals", 0L);
         writeLease(lease, session -> session.update(RENEW, values) > 0 || session.update(REGISTER, values) > 0);
     }
 
-    RenewalResult renew(String id, Duration lease, long renewals) {
+    @Override
+    public RenewalResult renew(String id, Duration lease, long renewals) {
         Map<String, ?> values = Map.of("id", id, "lease", lease.toMillis(), "renewals", renewals);
         return writeLease(lease, session -> {
             if (session.update(RENEW_IF_CURRENT, values) > 0) {
@@ -77,8 +80,9 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
         return leaseConnections.runAutoCommit(lease.dividedBy(5), write);
     }
 
-    void confirmClaims(String id, long serverId) {
-        update(CONFIRM, Map.of("id", id, "server", serverId));
+    @Override
+    public void confirmClaims(String id, long serverId) {
+        connections.update(CONFIRM, Map.of("id", id, "server", serverId));
         List<String> awaited = connections.query(SELECT_UNCONFIRMED, Map.of(), row -> OneLine.of(row.getString(1)));
         if (!awaited.isEmpty()) {
             log.warn(
@@ -88,43 +92,59 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
         }
     }
 
-    boolean hasExpiredLeases() {
+    @Override
+    public boolean hasExpiredLeases() {
         return !connections
                 .query("SELECT id FROM {workers}" + EXPIRED, Map.of(), row -> true)
                 .isEmpty();
     }
 
-    void markStopping(String incarnation) {
-        update("UPDATE {workers} SET stopping = TRUE" + OF_NODE, Map.of("incarnation", incarnation));
+    @Override
+    public void markStopping(String incarnation) {
+        connections.update("UPDATE {workers} SET stopping = TRUE" + OF_NODE, Map.of("incarnation", incarnation));
     }
 
-    void release(String id) {
-        update(END_NOW + " WHERE cluster = {cluster} AND id = :id", Map.of("id", id));
+    @Override
+    public void release(String id) {
+        connections.update(END_NOW + " WHERE cluster = {cluster} AND id = :id", Map.of("id", id));
     }
 
-    boolean releaseNode(String incarnation, boolean hasDied) {
-        return update(hasDied ? END_DEAD : END_CUT_OFF, Map.of("incarnation", incarnation));
+    @Override
+    public boolean releaseNode(String incarnation, boolean hasDied) {
+        return connections.update(hasDied ? END_DEAD : END_CUT_OFF, Map.of("incarnation", incarnation));
     }
 
-    void expire(Instant latest) {
-        update(END_NOW + EXPIRED + " AND {now} <= :latest", Map.of("latest", latest));
+    @Override
+    public void expire(Instant latest) {
+        connections.update(END_NOW + EXPIRED + " AND {now} <= :latest", Map.of("latest", latest));
     }
 
     void prune(Instant now) {
-        update(PRUNE, Map.of("before", now.minus(EndedWorker.RETENTION)));
+        connections.update(PRUNE, Map.of("before", now.minus(EndedWorker.RETENTION)));
     }
 
-    private boolean update(String sql, Map<String, ?> parameters) {
-        return connections.runReadCommitted(session -> session.update(sql, parameters) > 0);
+    @Override
+    public long serverId() {
+        return connections.queryLong("SELECT {serverId}", Map.of());
     }
 
-    /** Returns the values of one text column of the active workers. */
-    Set<String> active(String column) {
+    @Override
+    public Set<String> ids() {
+        return active("id");
+    }
+
+    @Override
+    public Set<String> incarnations() {
+        return active("incarnation");
+    }
+
+    private Set<String> active(String column) {
         String sql = "SELECT " + column + " FROM {workers}" + ACTIVE;
         return Set.copyOf(connections.query(sql, Map.of(), row -> OneLine.of(row.getString(1))));
     }
 
-    List<EndedWorker> ended() {
+    @Override
+    public List<EndedWorker> endedWorkers() {
         return connections.query(
                 SELECT_ENDED,
                 Map.of(),

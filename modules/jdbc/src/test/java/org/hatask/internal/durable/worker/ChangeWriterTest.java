@@ -51,7 +51,7 @@ class ChangeWriterTest {
 
     @BeforeEach
     void register() {
-        store.register(WORKER, "n1", "i1", Duration.ofMinutes(1));
+        store.workers().register(WORKER, "n1", "i1", Duration.ofMinutes(1));
     }
 
     @AfterEach

@@ -91,7 +91,7 @@ class TaskSupervisorTest {
     }
 
     private TaskRecord running(String id, int maxAttempts, NodeLoss onNodeLoss) {
-        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
+        store.workers().register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         store.submit(List.of(
                 TaskRecord.submitted(id, "task", "[]", store.now(), "a", null, Duration.ZERO, null, maxAttempts)));
         return change(task(id).claimedBy(new Lease(workerOf(OTHER), "b"), store.now(), 0, onNodeLoss));
@@ -179,7 +179,7 @@ class TaskSupervisorTest {
     @Test
     void aKillDuringAShutdownIsNoNodeDeath() {
         running("t", 1);
-        store.markStopping(OTHER.incarnation());
+        store.workers().markStopping(OTHER.incarnation());
 
         die(OTHER);
 
@@ -192,13 +192,13 @@ class TaskSupervisorTest {
         running("t", 1);
         die(OTHER);
         store.runMaintenance();
-        assertThat(store.endedWorkers()).hasSize(1);
+        assertThat(store.workers().endedWorkers()).hasSize(1);
 
         clock.ahead = Duration.ofMinutes(62);
         store.runMaintenance();
 
-        assertThat(store.endedWorkers()).isEmpty();
-        assertThat(store.workers()).containsExactly(lease.worker());
+        assertThat(store.workers().endedWorkers()).isEmpty();
+        assertThat(store.workers().ids()).containsExactly(lease.worker());
     }
 
     @Test
@@ -213,7 +213,7 @@ class TaskSupervisorTest {
     }
 
     private void startSchedules() {
-        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
+        store.workers().register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         for (NodeLoss onNodeLoss : NodeLoss.values()) {
 
             String id = onNodeLoss.name();
@@ -284,7 +284,7 @@ class TaskSupervisorTest {
     void nodeThatIsNoMemberForAMomentTakesNothingFromItself() {
         die(SELF);
 
-        assertThat(store.workers()).contains(workerOf(SELF));
+        assertThat(store.workers().ids()).contains(workerOf(SELF));
     }
 
     @Test
@@ -315,7 +315,7 @@ class TaskSupervisorTest {
                 events::add,
                 changed::incrementAndGet,
                 limited::contains);
-        store.release(workerOf(OTHER));
+        store.workers().release(workerOf(OTHER));
 
         other.supervise();
         new Housekeeper(store, EngineInternals.writer(store), lease, RETENTION, System::nanoTime).runRound();
@@ -345,17 +345,17 @@ class TaskSupervisorTest {
                 limited::contains);
         shorter.renew();
         renewForOneLength(shorter);
-        store.register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
+        store.workers().register(workerOf(OTHER), "b", OTHER.incarnation(), Duration.ofMinutes(1));
         watching.supervise();
 
         clock.ahead = clock.ahead.plusMinutes(2);
         watching.supervise();
-        assertThat(store.workers()).contains(workerOf(OTHER), shorter.worker());
+        assertThat(store.workers().ids()).contains(workerOf(OTHER), shorter.worker());
 
         // A node that had time to renew its lease and did not is lost.
         renewForOneLength(shorter);
         watching.supervise();
-        assertThat(store.workers()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
+        assertThat(store.workers().ids()).doesNotContain(workerOf(OTHER)).contains(shorter.worker());
     }
 
     @Test

@@ -1,5 +1,8 @@
 package org.hatask.internal.durable.worker;
 
+import org.hatask.internal.durable.model.WorkerStore;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.spy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
@@ -59,7 +62,7 @@ class WorkerLeaseTest {
     @Test
     void nodeRegistersAndRenews() {
         assertThat(lease.worker()).isEqualTo("abc.1");
-        assertThat(store.workers()).containsExactly("abc.1");
+        assertThat(store.workers().ids()).containsExactly("abc.1");
         assertThat(lease.isStable()).isFalse();
 
         renewForOneLength();
@@ -90,11 +93,11 @@ class WorkerLeaseTest {
         assertThat(lease.isHeld()).isFalse();
 
         nanos.set(LENGTH.toNanos() - 1_000_000);
-        store.expire(store.now().plusSeconds(60));
-        assertThat(store.workers()).containsExactly("abc.1");
+        store.workers().expire(store.now().plusSeconds(60));
+        assertThat(store.workers().ids()).containsExactly("abc.1");
         nanos.set(LENGTH.toNanos());
-        store.expire(store.now().plusSeconds(60));
-        assertThat(store.workers()).isEmpty();
+        store.workers().expire(store.now().plusSeconds(60));
+        assertThat(store.workers().ids()).isEmpty();
     }
 
     @Test
@@ -121,12 +124,10 @@ class WorkerLeaseTest {
     void leaseWhoseRenewalTookLongIsNotSteadyForAWhile() {
         renewForOneLength();
         nanos.addAndGet(LENGTH.toNanos() / 5);
-        doAnswer(call -> {
-                    nanos.addAndGet(LENGTH.toNanos() / 2);
+        WorkerStore workers = spy(store.workers()); doReturn(workers).when(store).workers(); doAnswer(call -> { nanos.addAndGet(LENGTH.toNanos() / 2);
                     return call.callRealMethod();
                 })
-                .when(store)
-                .renew("abc.1", LENGTH, 5);
+                .when(workers).renew("abc.1", LENGTH, 5);
 
         lease.renew();
 
@@ -137,13 +138,13 @@ class WorkerLeaseTest {
     @Test
     void nodeWhoseLeaseWasEndedGoesOnAsAnotherWorker() {
         int before = told.get();
-        store.release("abc.1");
+        store.workers().release("abc.1");
 
         lease.renew();
 
         assertThat(lease.worker()).isEqualTo("abc.2");
         assertThat(lease.isHeldBy("abc.1")).isFalse();
-        assertThat(store.workers()).containsExactly("abc.2");
+        assertThat(store.workers().ids()).containsExactly("abc.2");
         assertThat(told).hasValueGreaterThan(before);
     }
 
@@ -154,7 +155,7 @@ class WorkerLeaseTest {
 
         lease.renew();
 
-        assertThat(store.workers()).containsExactly("abc.1");
+        assertThat(store.workers().ids()).containsExactly("abc.1");
         assertThat(lease.isStable()).isFalse();
         assertThat(watch.wentBackAt()).isEqualTo(time.instant());
         nanos.addAndGet(Duration.ofHours(1).toNanos());
@@ -171,17 +172,17 @@ class WorkerLeaseTest {
 
     @Test
     void registrationWhoseAnswerGotLostHoldsNothingUp() {
-        store.release("abc.1");
+        store.workers().release("abc.1");
         flaky.set(NetworkState.RESPONSES_LOST, "register"::equals);
         renewForOneLength();
         assertThat(lease.isHeld()).isFalse();
-        assertThat(store.workers()).hasSizeGreaterThan(1);
+        assertThat(store.workers().ids()).hasSizeGreaterThan(1);
 
         flaky.set(NetworkState.CONNECTED);
         lease.renew();
 
         assertThat(lease.isHeld()).isTrue();
-        assertThat(store.workers()).contains(lease.worker());
+        assertThat(store.workers().ids()).contains(lease.worker());
     }
 
     @Test
@@ -189,7 +190,7 @@ class WorkerLeaseTest {
         lease.release();
 
         assertThat(lease.isHeld()).isFalse();
-        assertThat(store.workers()).isEmpty();
+        assertThat(store.workers().ids()).isEmpty();
     }
 
     @Test

@@ -113,8 +113,8 @@ abstract class BoundedWorkConformanceTest {
                                         List.of(TaskAttempt.started(1, "n2", 0, Instant.EPOCH, NodeLoss.RERUN)))
                                 + "'"));
         measure("preparation", 2000, store -> {
-            store.register("w.1", "n1", "i1", Duration.ofHours(1));
-            store.register("w.2", "n1", "i1", Duration.ofHours(1));
+            store.workers().register("w.1", "n1", "i1", Duration.ofHours(1));
+            store.workers().register("w.2", "n1", "i1", Duration.ofHours(1));
             store.pause("bill");
             IntStream.range(0, 500).forEach(i -> store.schedules()
                     .insert(ScheduleTableConformanceTest.schedule("s" + i, store.now())));
@@ -198,7 +198,7 @@ abstract class BoundedWorkConformanceTest {
             analyze();
         }
         measure("preparation", 1000, store -> {
-            store.register("w.1", "n1", "i1", Duration.ofHours(1));
+            store.workers().register("w.1", "n1", "i1", Duration.ofHours(1));
             store.submit(List.of(ordered(store, "halted"), ordered(store, "halted")));
             TestWrites.write(store, Transitions.markLost(claimOrdered(store).get(0), store.now(), "Lost.", 1));
             assertThat(claimOrdered(store)).isEmpty();

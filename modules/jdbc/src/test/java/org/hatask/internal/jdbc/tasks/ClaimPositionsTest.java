@@ -28,8 +28,15 @@ class ClaimPositionsTest {
     /** Runs a claim that finds nothing, and returns its starts. */
     private List<Start> claim(String task, Duration length) {
         ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false);
-        ClaimRequest request =
-                new ClaimRequest(new Lease("w.1", "n1"), Map.of(task, claimable), Duration.ZERO, 5, false, List.of(), null, Integer.MAX_VALUE);
+        ClaimRequest request = new ClaimRequest(
+                new Lease("w.1", "n1"),
+                Map.of(task, claimable),
+                Duration.ZERO,
+                5,
+                false,
+                List.of(),
+                null,
+                Integer.MAX_VALUE);
         List<Start> used = new ArrayList<>();
         positions.claim(request, now(), true, starts -> {
             used.addAll(starts);

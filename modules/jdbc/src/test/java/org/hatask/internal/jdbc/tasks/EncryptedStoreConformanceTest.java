@@ -136,7 +136,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
 
     private static List<TaskRecord> claim(TaskStore from) {
         String worker = UUID.randomUUID() + ".1";
-        from.register(worker, "n1", "i1", LEASE);
+        from.workers().register(worker, "n1", "i1", LEASE);
         return from.claim(request(worker, ALL, 10));
     }
 
@@ -334,7 +334,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         List<TaskRecord> tasks = new ArrayList<>(fill(store));
         tasks.add(submitSecret(store));
         tasks.add(submit(task("mail").timeToLive(Duration.ZERO).build(store)));
-        store.workers().forEach(store::release);
+        store.workers().ids().forEach(store.workers()::release);
         String before = dump();
 
         for (JdbcTaskStore stranger : List.of(open(Mode.OFF), open(Mode.ON, OLD), open(Mode.ACCEPT_UNENCRYPTED, OLD))) {
@@ -470,7 +470,7 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
         assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task", String.class))
                 .hasSize(1)
                 .doesNotContain(KeyHash.of(SECRET));
-        rotated.register("w.1", "n1", "i1", LEASE);
+        rotated.workers().register("w.1", "n1", "i1", LEASE);
         ClaimRequest inOrder = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true)),

@@ -80,7 +80,7 @@ public abstract class FlowControlConformanceTest {
     @BeforeEach
     void open() {
         store = newStore();
-        store.register("w.1", "n1", "i1", LEASE.multipliedBy(10));
+        store.workers().register("w.1", "n1", "i1", LEASE.multipliedBy(10));
     }
 
     @AfterEach
@@ -421,9 +421,11 @@ public abstract class FlowControlConformanceTest {
         Map<String, ClaimRequest.Claimable> wanted =
                 Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true));
 
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
                 .isEmpty();
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n2"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.1", "n2"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
                 .hasSize(1);
     }
 

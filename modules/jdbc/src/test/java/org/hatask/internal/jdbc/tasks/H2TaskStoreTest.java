@@ -68,7 +68,7 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
             }
         });
         JdbcTaskStore worker = open(intercepted, settings());
-        worker.register("w.1", "n1", "i1", Duration.ofMinutes(1));
+        worker.workers().register("w.1", "n1", "i1", Duration.ofMinutes(1));
         worker.submit(List.of(task("bill").build(worker)));
 
         countdown.set(statementAfterThePause);

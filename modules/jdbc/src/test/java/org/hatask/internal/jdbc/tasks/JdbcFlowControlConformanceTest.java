@@ -154,7 +154,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         CompletableFuture<Boolean> holding = new CompletableFuture<>();
         CompletableFuture<Boolean> thawed = new CompletableFuture<>();
         ConnectionQuota own = new ConnectionQuota(ConnectionSource.of(pool), 1, ConnectionQuota.BorrowPolicy.RESERVED);
-        try (TaskStoreConnections connections = new TaskStoreConnections(own, settings())) {
+        try (TaskStoreConnections connections = new TaskStoreConnections(own, settings(), null)) {
             Thread frozen = new Thread(() -> CompletableFuture.runAsync(
                     () -> new ControlLocks(connections)
                             .run(Set.of("mail"), session -> holding.complete(true) && thawed.join()),

@@ -197,7 +197,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         RecordingDataSource recording = new RecordingDataSource(dataSource());
         try (HikariDataSource recorded = newPool(recording)) {
             JdbcTaskStore store = open(recorded, settings());
-            store.register("w.1", "n1", "i1", Duration.ofHours(1));
+            store.workers().register("w.1", "n1", "i1", Duration.ofHours(1));
             IntStream.of(1, 8, 32).forEach(size -> processBatch(store, size));
             Set<String> first = Set.copyOf(recording.statements);
             assertThat(first).hasSizeBetween(15, 50);
@@ -266,11 +266,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             ids.add(column.equals("id") ? forged : task.id());
         }
         jdbc.update("INSERT INTO ha_control (cluster, name, paused) VALUES ('shop', ?, TRUE)", forged);
-        newest.register(forged, "n1", "i1", LEASE);
+        newest.workers().register(forged, "n1", "i1", LEASE);
 
         open(pool, settings()).afterPropertiesSet();
-        List<Object> read =
-                new ArrayList<>(List.of(newest.waiting(), newest.counts(), newest.paused(), newest.workers()));
+        List<Object> read = new ArrayList<>(List.of(
+                newest.waiting(),
+                newest.counts(),
+                newest.paused(),
+                newest.workers().ids()));
         newest.find(ids).forEach(task -> read.add(task.view()));
 
         assertThat(output).contains("contains a control character", "x  FORGED FORGED FORGED [2J");
@@ -288,7 +291,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     @Test
     void aClusterNeitherSeesNorChangesTheTasksOfAnother() {
-        newest.register("w.1", "n1", "i1", Duration.ZERO);
+        newest.workers().register("w.1", "n1", "i1", Duration.ZERO);
         TaskRecord keyed = submit(task("mail").key("k").build(newest));
         TaskRecord outdated = submit(task("mail").timeToLive(Duration.ZERO).build(newest));
         TaskRecord ended =
@@ -300,14 +303,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         // The name differs only in case, which MySQL ignores by default.
         JdbcTaskStore other = storeOf("Shop");
-        other.register("w.2", "n1", "i1", LEASE);
+        other.workers().register("w.2", "n1", "i1", LEASE);
         assertThat(other.find(List.of(keyed.id(), ended.id()))).isEmpty();
         assertThat(other.find("mail", "k")).isEmpty();
         assertThat(other.list(new TaskQuery("mail", Set.of(), null, 10))).isEmpty();
         assertThat(other.counts().byTask()).isEmpty();
         assertThat(other.waiting()).isEmpty();
         assertThat(other.paused()).isEmpty();
-        assertThat(other.workers()).containsExactly("w.2");
+        assertThat(other.workers().ids()).containsExactly("w.2");
         assertThat(other.heldBy("gone.1")).isEmpty();
         assertThat(other.abandoned(10)).isEmpty();
         assertThat(other.outdated(10)).isEmpty();
@@ -321,14 +324,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         other.runMaintenance();
         Instant later = other.now().plusSeconds(60);
         assertThat(other.prune(later, 10)).isOne();
-        other.expire(later);
+        other.workers().expire(later);
         other.resume("mail");
 
         assertThat(newest.list(new TaskQuery(null, Set.of(), null, 10))).isEqualTo(before);
         assertThat(newest.find("mail", "ended")).contains(ended);
         assertThat(newest.outdated(10)).containsExactly(outdated);
         assertThat(newest.paused()).containsExactly("mail");
-        assertThat(newest.workers()).containsExactly("w.1");
+        assertThat(newest.workers().ids()).containsExactly("w.1");
     }
 
     @Test
@@ -656,7 +659,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             strict.setMaximumPoolSize(2);
             JdbcTaskStore store = open(strict, settings());
             store.afterPropertiesSet();
-            store.register("w.1", "n1", "i1", LEASE);
+            store.workers().register("w.1", "n1", "i1", LEASE);
             store.submit(List.of(task("mail").build(store)));
             store.submit(List.of(
                     task("mail").key("k").build(store), task("mail").key("l").build(store)));
@@ -928,7 +931,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         inParallel(nodes, number -> {
             JdbcTaskStore store = open(pool, settings());
             Lease me = new Lease("w." + number, "n" + number);
-            store.register(me.worker(), "n1", "i1", LEASE);
+            store.workers().register(me.worker(), "n1", "i1", LEASE);
             int submitted = 0;
             while (completed.get() < nodes * perNode) {
                 if (submitted < perNode) {
@@ -938,7 +941,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     store.submit(some);
                     submitted += 10;
                 }
-                List<TaskRecord> running = store.claim(new ClaimRequest(me, ALL, Duration.ZERO, 7, false, List.of(), null, Integer.MAX_VALUE));
+                List<TaskRecord> running = store.claim(
+                        new ClaimRequest(me, ALL, Duration.ZERO, 7, false, List.of(), null, Integer.MAX_VALUE));
                 running.forEach(task -> assertThat(started.add(task.id())).isTrue());
                 List<TaskRecord> done = running.stream()
                         .map(task -> Transitions.markSucceeded(task, store.now(), "1"))
@@ -950,14 +954,14 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                         .filter(task -> !written.contains(task.id()))
                         .forEach(task -> eventually(
                                 () -> assertThat(store.succeed(List.of(task))).containsExactly(task.id())));
-                store.renew(me.worker(), LEASE, 0);
-                store.expire(store.now().plusSeconds(60));
+                store.workers().renew(me.worker(), LEASE, 0);
+                store.workers().expire(store.now().plusSeconds(60));
                 store.runMaintenance();
             }
             return 0;
         });
         assertThat(newest.counts().byState()).containsEntry(TaskState.SUCCEEDED, (long) nodes * perNode);
-        assertThat(newest.workers()).hasSize(nodes);
+        assertThat(newest.workers().ids()).hasSize(nodes);
         assertThat(output).doesNotContain("rolled back a transaction of the task store");
     }
 
@@ -975,7 +979,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 if (i == 0) {
                     claimed.addAndGet(newest.claim(request(worker, ALL, 3)).size());
                 } else {
-                    newest.release(worker);
+                    newest.workers().release(worker);
                 }
                 return 0;
             });
@@ -1128,8 +1132,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.claim(request("w.1", ALL, 200)))
                 .extracting(TaskRecord::id)
                 .contains(honest.id());
-        newest.release("w.1");
-        newest.expire(newest.now().plusSeconds(60));
+        newest.workers().release("w.1");
+        newest.workers().expire(newest.now().plusSeconds(60));
         Instant now = newest.now();
         assertThat(TestWrites.writeAll(
                         newest,
@@ -1225,12 +1229,12 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             try (Connection taken = small.getConnection()) {
                 JdbcTaskStore store = open(small, settings());
                 store.afterPropertiesSet();
-                store.register("w.1", "n1", "i1", LEASE);
+                store.workers().register("w.1", "n1", "i1", LEASE);
                 store.submit(List.of(task("mail").build(store)));
                 TaskRecord claimed =
                         store.reserved().claim(request("w.1", ALL, 1)).get(0);
 
-                assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
+                assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
                 assertThat(TestWrites.write(store.reserved(), Transitions.markSucceeded(claimed, store.now(), "1")))
                         .isTrue();
                 assertThat(taken.isValid(10)).isTrue();
@@ -1258,7 +1262,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         store.afterPropertiesSet();
 
         reachable.set(true);
-        eventually(() -> assertThatNoException().isThrownBy(() -> store.register("w.1", "n1", "i1", LEASE)));
+        eventually(
+                () -> assertThatNoException().isThrownBy(() -> store.workers().register("w.1", "n1", "i1", LEASE)));
         store.submit(List.of(task("mail").build(store)));
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);

@@ -93,13 +93,16 @@ final class JdbcTaskStoreLoad {
     }
 
     private int work(String worker, int batch) {
-        store.register(worker, "n1", "i1", Duration.ofHours(1));
+        store.workers().register(worker, "n1", "i1", Duration.ofHours(1));
         ClaimRequest request = new ClaimRequest(
                 new Lease(worker, "n1"),
                 Map.of("mail", BuiltInStoreConformanceTest.WANTED),
                 Duration.ZERO,
                 batch,
-                false, List.of(), null, Integer.MAX_VALUE);
+                false,
+                List.of(),
+                null,
+                Integer.MAX_VALUE);
         int done = 0;
         List<TaskRecord> running = store.claim(request);
         while (!running.isEmpty()) {
@@ -111,7 +114,7 @@ final class JdbcTaskStoreLoad {
             done += running.size();
             running = store.claim(request);
         }
-        store.release(worker);
+        store.workers().release(worker);
         return done;
     }
 }

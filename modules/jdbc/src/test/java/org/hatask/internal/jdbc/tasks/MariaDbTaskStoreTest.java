@@ -116,7 +116,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         try (HikariDataSource other = newPool(new DriverManagerDataSource(url, server.user(), ""))) {
             JdbcTaskStore store = open(other, settings());
             store.afterPropertiesSet();
-            store.register("w.1", "n1", "i1", LEASE);
+            store.workers().register("w.1", "n1", "i1", LEASE);
             store.submit(
                     List.of(task("mail").key("k").build(store), task("mail").build(store)));
 
@@ -164,7 +164,7 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
             assertThat(store.claim(request("w.1", ALL, 10))).hasSize(1);
             store.pause("mail");
             store.pause("mail");
-            assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
+            assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
         }
     }
 }

@@ -65,7 +65,7 @@ class PgBouncerTest {
                 JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
                         pool, new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_", PATIENCE, true))) {
             coordination.start();
-            store.register("w.1", "n1", "i1", PATIENCE);
+            store.workers().register("w.1", "n1", "i1", PATIENCE);
             await().until(() -> coordination.session() != null);
             CompletableFuture<Void> worker = CompletableFuture.runAsync(() -> completeAll(store.reserved()));
 

@@ -191,7 +191,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                         TaskStore reserved = newest.reserved();
                         TaskRecord claimed =
                                 reserved.claim(request("w.1", ALL, 1)).get(0);
-                        return newest.renew("w.1", LEASE, 0) == RenewalResult.RENEWED
+                        return newest.workers().renew("w.1", LEASE, 0) == RenewalResult.RENEWED
                                 && TestWrites.write(reserved, Transitions.markSucceeded(claimed, reserved.now(), "1"));
                     }))
                     .isTrue();
@@ -207,13 +207,13 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         ReadOnlySessions sessions = new ReadOnlySessions(dataSource());
         try (HikariDataSource failingOver = newPool(sessions)) {
             JdbcTaskStore store = open(failingOver, settings());
-            store.register("w.1", "n1", "i1", LEASE);
+            store.workers().register("w.1", "n1", "i1", LEASE);
             store.submit(List.of(task("mail").build(store)));
             assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
 
             sessions.demoteOpenSessions();
 
-            assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
+            assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
             store.submit(List.of(task("mail").build(store)));
             assertThat(store.reserved().claim(request("w.1", ALL, 1))).hasSize(1);
         }

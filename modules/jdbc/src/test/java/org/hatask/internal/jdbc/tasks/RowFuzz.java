@@ -82,7 +82,7 @@ class RowFuzz {
         jdbc = new JdbcTemplate(database);
         store = new JdbcTaskStore(database, JdbcTaskStoreConformanceTest.settings());
         store.afterPropertiesSet();
-        store.register("w.1", "n1", "i1", Duration.ofDays(1));
+        store.workers().register("w.1", "n1", "i1", Duration.ofDays(1));
         columns = jdbc.queryForList("SELECT column_name, data_type FROM information_schema.columns"
                 + " WHERE table_name = 'HA_TASK' AND is_generated = 'NEVER'"
                 + " ORDER BY column_name NOT IN (" + FIRST + "), column_name");

@@ -406,7 +406,10 @@ public abstract class TaskStoreConformanceTest {
                         Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false)),
                         Duration.ZERO,
                         1,
-                        false, List.of(), null, Integer.MAX_VALUE))
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE))
                 .get(0);
         assertThat(claimed.onFailure()).isEqualTo("first");
         change(succeeded(change(claimed.withOnFailure("zweiter ä")), store.now(), "1"));
@@ -453,34 +456,34 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aWorkerThatIsNotRegisteredCannotRenew() {
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.MISSING);
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.MISSING);
         register("w.1");
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
-        assertThat(store.workers()).containsExactly("w.1");
-        store.release("w.1");
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
-        assertThat(store.workers()).isEmpty();
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
+        assertThat(store.workers().ids()).containsExactly("w.1");
+        store.workers().release("w.1");
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
+        assertThat(store.workers().ids()).isEmpty();
     }
 
     @Test
     void aRenewalFindsThatAnEarlierOneIsLost() {
         register("w.1");
-        assertThat(store.renew("w.1", LEASE, 1)).isEqualTo(RenewalResult.BEHIND);
-        assertThat(store.renew("w.1", LEASE, 2)).isEqualTo(RenewalResult.RENEWED);
+        assertThat(store.workers().renew("w.1", LEASE, 1)).isEqualTo(RenewalResult.BEHIND);
+        assertThat(store.workers().renew("w.1", LEASE, 2)).isEqualTo(RenewalResult.RENEWED);
     }
 
     @Test
     void noWorkerClaimsOnAnotherServerUntilAllHaveConfirmedOrEnded() {
         List.of("w.1", "w.2", "w.3").forEach(this::register);
         submit(task("mail").build(store));
-        store.confirmClaims("w.2", store.serverId() + 1);
-        store.confirmClaims("w.3", store.serverId() + 1);
-        store.release("w.3");
+        store.workers().confirmClaims("w.2", store.workers().serverId() + 1);
+        store.workers().confirmClaims("w.3", store.workers().serverId() + 1);
+        store.workers().release("w.3");
 
-        assertThat(store.renew("w.2", LEASE, 0)).isEqualTo(RenewalResult.UNCONFIRMED);
+        assertThat(store.workers().renew("w.2", LEASE, 0)).isEqualTo(RenewalResult.UNCONFIRMED);
         assertThat(store.claim(request("w.1", ALL, 1))).isEmpty();
 
-        store.confirmClaims("w.2", store.serverId());
+        store.workers().confirmClaims("w.2", store.workers().serverId());
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
     }
 
@@ -501,20 +504,20 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void aNodeThatIsCutOffClaimsNothingButMayRunItsTasksUntilItHasDied() {
-        store.register("w.1", "n1", "first", LEASE);
-        store.register("w.2", "n1", "second", LEASE);
+        store.workers().register("w.1", "n1", "first", LEASE);
+        store.workers().register("w.2", "n1", "second", LEASE);
         submit(task("mail").build(store));
 
-        assertThat(store.releaseNode("first", false)).isTrue();
-        assertThat(store.endedWorkers()).containsExactly(new EndedWorker("w.1", false, true));
-        assertThat(store.incarnations()).containsExactly("second");
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
+        assertThat(store.workers().releaseNode("first", false)).isTrue();
+        assertThat(store.workers().endedWorkers()).containsExactly(new EndedWorker("w.1", false, true));
+        assertThat(store.workers().incarnations()).containsExactly("second");
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
         assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
 
-        store.markStopping("first");
-        assertThat(store.releaseNode("first", true)).isTrue();
-        assertThat(store.releaseNode("first", false)).isFalse();
-        assertThat(store.endedWorkers()).containsExactly(new EndedWorker("w.1", true, false));
+        store.workers().markStopping("first");
+        assertThat(store.workers().releaseNode("first", true)).isTrue();
+        assertThat(store.workers().releaseNode("first", false)).isFalse();
+        assertThat(store.workers().endedWorkers()).containsExactly(new EndedWorker("w.1", true, false));
     }
 
     @Test
@@ -535,10 +538,10 @@ public abstract class TaskStoreConformanceTest {
         registerBriefly("w.1", Duration.ofMillis(200));
         register("w.2");
         eventually(() -> {
-            store.expire(store.now().plusSeconds(60));
-            assertThat(store.workers()).containsExactly("w.2");
+            store.workers().expire(store.now().plusSeconds(60));
+            assertThat(store.workers().ids()).containsExactly("w.2");
         });
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.ENDED);
     }
 
     @Test
@@ -546,9 +549,9 @@ public abstract class TaskStoreConformanceTest {
         registerBriefly("w.1", Duration.ofMillis(1));
         Instant start = store.now();
         eventually(() -> assertThat(store.now()).isAfter(start.plusMillis(5)));
-        assertThat(store.renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
-        store.expire(store.now().plusSeconds(60));
-        assertThat(store.workers()).containsExactly("w.1");
+        assertThat(store.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
+        store.workers().expire(store.now().plusSeconds(60));
+        assertThat(store.workers().ids()).containsExactly("w.1");
     }
 
     @Test
@@ -566,7 +569,7 @@ public abstract class TaskStoreConformanceTest {
                 .as("heldBy returns summaries")
                 .containsExactlyInAnyOrder(leased.summary(), running.summary());
         assertThat(store.abandoned(10)).isEmpty();
-        store.release("w.1");
+        store.workers().release("w.1");
         eventually(() -> assertThat(store.abandoned(10))
                 .as("abandoned returns complete records")
                 .containsExactlyInAnyOrder(leased, running));
@@ -665,8 +668,8 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void anUnreadableTaskThatReturnsToItsQueueIsClaimedOnlyByAnotherNode() {
-        store.register("w.1", "n1", "old", Duration.ofHours(1));
-        store.register("w.2", "n2", "new", Duration.ofHours(1));
+        store.workers().register("w.1", "n1", "old", Duration.ofHours(1));
+        store.workers().register("w.2", "n2", "new", Duration.ofHours(1));
         TaskRecord task = change(Transitions.setAside(submit(task("mail").build(store)), "old", "unreadable"));
         assertThat(store.unreadableGroups()).singleElement().satisfies(group -> {
             assertThat(group.unreadableOn()).containsExactly("old");
@@ -685,7 +688,7 @@ public abstract class TaskStoreConformanceTest {
         submit(task("mail").build(store));
         assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
         register("w.1");
-        store.release("w.1");
+        store.workers().release("w.1");
         assertThat(store.claim(request("w.1", ALL, 10))).isEmpty();
     }
 
@@ -743,10 +746,24 @@ public abstract class TaskStoreConformanceTest {
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         change(failed(running, store.now(), why, Duration.ZERO));
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n1"), Map.of("mail", wantedBy("n2")), Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
+                        new Lease("w.1", "n1"),
+                        Map.of("mail", wantedBy("n2")),
+                        Duration.ofHours(1),
+                        10,
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE)))
                 .isEmpty();
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.2", "n2"), Map.of("mail", wantedBy("n1")), Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
+                        new Lease("w.2", "n2"),
+                        Map.of("mail", wantedBy("n1")),
+                        Duration.ofHours(1),
+                        10,
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE)))
                 .hasSize(1);
     }
 
@@ -759,7 +776,15 @@ public abstract class TaskStoreConformanceTest {
             change(failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
-        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), wanted, Duration.ofHours(1), 10, false, List.of(), null, Integer.MAX_VALUE)))
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"),
+                        wanted,
+                        Duration.ofHours(1),
+                        10,
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE)))
                 .extracting(TaskRecord::task)
                 .containsExactly("bill");
     }
@@ -1261,13 +1286,12 @@ public abstract class TaskStoreConformanceTest {
 
     /** Retries, because a store may derive a short timeout from a short lease. */
     private void registerBriefly(String worker, Duration lease) {
-        Awaitility.await()
-                .ignoreException(StoreUnavailableException.class)
-                .untilAsserted(() -> store.register(worker, "n1", "i1", lease));
+        Awaitility.await().ignoreException(StoreUnavailableException.class).untilAsserted(() -> store.workers()
+                .register(worker, "n1", "i1", lease));
     }
 
     void register(String worker) {
-        store.register(worker, "n1", "i1", LEASE);
+        store.workers().register(worker, "n1", "i1", LEASE);
     }
 
     /** Describes a task that another node may also execute. */
@@ -1276,7 +1300,8 @@ public abstract class TaskStoreConformanceTest {
     }
 
     static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
-        return new ClaimRequest(new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
+        return new ClaimRequest(
+                new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
     }
 
     private List<String> pages(@Nullable String task, Set<TaskState> states, int size) {
@@ -1394,7 +1419,7 @@ public abstract class TaskStoreConformanceTest {
 
     @Test
     void theTimeToLiveDoesNotKeepAnInterruptedTaskFromBeingClaimed() {
-        store.register("w.1", "n1", "i1", Duration.ofMinutes(1));
+        store.workers().register("w.1", "n1", "i1", Duration.ofMinutes(1));
         Instant past = store.now().minusSeconds(60);
         for (String id : List.of("interrupted", "failed")) {
             TaskRecord task = submit(
@@ -1406,8 +1431,15 @@ public abstract class TaskStoreConformanceTest {
 
         assertThat(find("failed").failures()).isOne();
         assertThat(store.outdated(10)).extracting(TaskRecord::id).containsExactly("failed");
-        assertThat(store.claim(
-                        new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, false, List.of(), null, Integer.MAX_VALUE)))
+        assertThat(store.claim(new ClaimRequest(
+                        new Lease("w.1", "n1"),
+                        Map.of("mail", WANTED),
+                        Duration.ZERO,
+                        9,
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE)))
                 .extracting(TaskRecord::id)
                 .containsExactly("interrupted");
     }
@@ -1416,8 +1448,15 @@ public abstract class TaskStoreConformanceTest {
     void theLossOfAClaimInAdvanceCountsAsANodeDeathOnlyForARerun() {
         register("w.1");
         submit(task("mail").build(store));
-        ClaimRequest inAdvance =
-                new ClaimRequest(new Lease("w.1", "n1"), Map.of("mail", WANTED), Duration.ZERO, 9, true, List.of(), null, Integer.MAX_VALUE);
+        ClaimRequest inAdvance = new ClaimRequest(
+                new Lease("w.1", "n1"),
+                Map.of("mail", WANTED),
+                Duration.ZERO,
+                9,
+                true,
+                List.of(),
+                null,
+                Integer.MAX_VALUE);
 
         for (int claimNo = 1; claimNo <= 3; claimNo++) {
             TaskRecord claimed = store.claim(inAdvance).get(0);
@@ -1430,5 +1469,7 @@ public abstract class TaskStoreConformanceTest {
         }
     }
 
-private static FailedRun failedRun(TaskRecord task) { return new FailedRun(task.task(), task.id(), task.failedAt()); }
+    private static FailedRun failedRun(TaskRecord task) {
+        return new FailedRun(task.task(), task.id(), task.failedAt());
+    }
 }

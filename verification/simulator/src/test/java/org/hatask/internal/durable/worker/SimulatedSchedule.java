@@ -251,7 +251,10 @@ public final class SimulatedSchedule {
                                     name -> name, name -> new ClaimRequest.Claimable(0, others, onNodeLoss, false))),
                     Duration.ofSeconds(1),
                     1,
-                    false, List.of(), null, Integer.MAX_VALUE);
+                    false,
+                    List.of(),
+                    null,
+                    Integer.MAX_VALUE);
             for (TaskRecord claimed : workerStore.claim(request)) {
                 onRunStarted(this, claimed);
                 run = claimed;

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.worker;
 
+import org.hatask.internal.durable.model.WorkerStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -35,7 +36,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Simulates the tables that leases, recovery and one schedule use. A real database would be too slow for thousands of simulated hours.
- * The public methods are those of {@link TaskStore} and {@link ScheduleStore}.
+ * The public methods are those of {@link TaskStore}, {@link WorkerStore} and {@link ScheduleStore}.
  */
 final class SimulatedTaskStore {
 
@@ -53,9 +54,9 @@ final class SimulatedTaskStore {
 
     /** Returns the store as one node sees it. */
     TaskStore connect(BooleanSupplier isConnected) {
-        Class<?>[] types = {TaskStore.class, ScheduleStore.class};
+        Class<?>[] types = {TaskStore.class, ScheduleStore.class, WorkerStore.class};
         return (TaskStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
-            if (method.getName().equals("schedules")) {
+            if (Set.of("schedules", "workers").contains(method.getName())) {
                 return proxy;
             } else if (!isConnected.getAsBoolean()) {
                 throw new StoreUnavailableException("cut off", null);
