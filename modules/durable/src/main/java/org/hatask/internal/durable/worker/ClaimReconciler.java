@@ -108,13 +108,16 @@ final class ClaimReconciler {
     private void reconcile(String worker) {
         // Read this list before the store, so that the stored records are at least as new as the list.
         List<ClaimedTask> unrecorded = claimedTasks.unrecordedTasks();
+        // A task that finishes during the read is no orphan, and would cost a transaction.
+        List<ClaimedTask> trackedBefore = claimedTasks.all();
         Map<String, TaskRecord> held = byId(store.heldBy(worker));
-        List<ClaimedTask> tracked = claimedTasks.all();
+
         Map<String, TaskRecord> orphans = new HashMap<>(held);
+        trackedBefore.forEach(claimed -> orphans.remove(claimed.record().id()));
         List<ClaimedTask> withoutClaim = new ArrayList<>();
-        for (ClaimedTask claimed : tracked) {
+        for (ClaimedTask claimed : claimedTasks.all()) {
             TaskRecord stored = held.get(claimed.record().id());
-            orphans.remove(claimed.record().id());
+
             if (stored == null || !stored.hasClaimOf(claimed.record())) {
                 withoutClaim.add(claimed);
             } else if (stored.cancelRequested()) {

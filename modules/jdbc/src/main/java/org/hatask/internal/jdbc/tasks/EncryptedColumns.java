@@ -72,6 +72,10 @@ final class EncryptedColumns {
         return stored.startsWith(PREFIX) && !stored.startsWith(PREFIX + NO_KEY) ? stored.split(":", 3)[1] : null;
     }
 
+    boolean hasKeys() {
+        return !sealer.keyIds().isEmpty();
+    }
+
     /** Returns whether this node reads values with this key id. Null stands for unencrypted values. */
     boolean accepts(@Nullable String keyId) {
         return keyId == null ? mode != Mode.ON : sealer.keyIds().contains(keyId);

@@ -155,7 +155,7 @@ final class TaskRows {
                 && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {
             throw new IllegalArgumentException("its result does not match its state");
         }
-        String boundTo = Column.boundTo(row);
+        String boundTo = encryptedColumns.hasKeys() ? Column.boundTo(row) : "";
         List<TaskAttempt> attempts = attempts(Objects.requireNonNull(open(row, boundTo, "attempts", withPayloads)));
         TaskAttempt running = runningAttempt(row);
         String worker = row.getString("worker_id");

@@ -1,12 +1,11 @@
 package org.hatask.internal.durable.worker;
 
-import org.hatask.internal.durable.model.WorkerStore;
-import static org.mockito.Mockito.doReturn;
-import static org.mockito.Mockito.spy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.doReturn;
+import static org.mockito.Mockito.spy;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -18,6 +17,7 @@ import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.FlakyStore.NetworkState;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -124,10 +124,14 @@ class WorkerLeaseTest {
     void leaseWhoseRenewalTookLongIsNotSteadyForAWhile() {
         renewForOneLength();
         nanos.addAndGet(LENGTH.toNanos() / 5);
-        WorkerStore workers = spy(store.workers()); doReturn(workers).when(store).workers(); doAnswer(call -> { nanos.addAndGet(LENGTH.toNanos() / 2);
+        WorkerStore workers = spy(store.workers());
+        doReturn(workers).when(store).workers();
+        doAnswer(call -> {
+                    nanos.addAndGet(LENGTH.toNanos() / 2);
                     return call.callRealMethod();
                 })
-                .when(workers).renew("abc.1", LENGTH, 5);
+                .when(workers)
+                .renew("abc.1", LENGTH, 5);
 
         lease.renew();
 

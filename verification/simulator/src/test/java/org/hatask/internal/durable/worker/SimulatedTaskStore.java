@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.worker;
 
-import org.hatask.internal.durable.model.WorkerStore;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -29,6 +28,7 @@ import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WorkerStore;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.spi.StoreUnavailableException;
