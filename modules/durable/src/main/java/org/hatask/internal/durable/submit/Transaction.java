@@ -5,6 +5,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -65,6 +66,11 @@ public final class Transaction {
     /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
     public static boolean isWriting(ContextView context) {
         return SPRING_TX_PRESENT && TransactionScope.isWriting(context);
+    }
+
+    /** Returns the exception that started a rollback, if the given error reports that this rollback failed. */
+    public static @Nullable Throwable reasonOfFailedRollback(Throwable error) {
+        return SPRING_TX_PRESENT ? TransactionScope.reasonOfFailedRollback(error) : null;
     }
 
     /** Runs the action when the open transaction completes, or now with {@code COMMITTED} if none is open. */

@@ -17,6 +17,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.Transaction.Completion;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.TransactionStatus;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.reactive.TransactionContext;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -135,6 +136,10 @@ public final class TransactionScope implements TransactionSynchronization {
         }
         TransactionScope scope = current();
         return (scope == null || !scope.committed) && !isIgnored();
+    }
+
+    static @Nullable Throwable reasonOfFailedRollback(Throwable error) {
+        return error instanceof TransactionSystemException rollback ? rollback.getApplicationException() : null;
     }
 
     static boolean isIgnored() {

@@ -30,7 +30,6 @@ import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.core.NestedRuntimeException;
-import org.springframework.transaction.TransactionSystemException;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
@@ -161,9 +160,7 @@ public final class AttemptJournal implements Journal {
         if (wrapped != null && failed.causes().anyMatch(wrapped::equals)) {
             return Outcome.Failed.of(wrapped);
         }
-        Throwable first = failed.error() instanceof TransactionSystemException rollback
-                ? rollback.getApplicationException()
-                : null;
+        Throwable first = Transaction.reasonOfFailedRollback(failed.error());
         return Optional.ofNullable(first != null ? first : failureInTransaction)
                 .filter(hidden ->
                         DatabaseOutages.caused(failed) && failed.causes().noneMatch(hidden::equals))
