@@ -14,7 +14,7 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.durable.model.KeyHash;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
@@ -103,7 +103,7 @@ class SchedulesOnZooKeeperTest {
 
     @Test
     void refusedRequestsAreShownUntilTheyWorkAgain() throws Exception {
-        Store store = nodes.start("n1").getBean(ClusterParts.class).store();
+        CoordinationStore store = nodes.start("n1").getBean(ClusterParts.class).store();
         awaitStart(1);
         String parent = store.paths().schedules();
         String record = parent + "/" + KeyHash.of("job");
@@ -126,7 +126,7 @@ class SchedulesOnZooKeeperTest {
         awaitStart(STARTS.size() + 1);
     }
 
-    private static void awaitProblem(Store store, boolean shown) {
+    private static void awaitProblem(CoordinationStore store, boolean shown) {
         await().atMost(TestNodes.TIMEOUT)
                 .until(() -> String.valueOf(store.problems().summary()).contains("cannot run schedule job") == shown);
     }

@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.link.ClusterKeys;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.node.NodeIdentity;
@@ -19,7 +19,7 @@ record ClusterAccess(
         String name,
         NodeIdentity identity,
         ClusterKeys keys,
-        Store store,
+        CoordinationStore store,
         Coordination coordination,
         @Nullable CoordinationServer server,
         @Nullable MemoryNetwork network)

@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.HaException;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.link.MemoryNetwork;
@@ -15,7 +15,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.util.ClassUtils;
 
 /**
- * Configures the coordination store. The coordination store ({@link Store})
+ * Configures the coordination store. The coordination store ({@link CoordinationStore})
  * holds the state that all nodes must agree on, such as the members and the master. The store is ZooKeeper, a database,
  * or memory for a standalone node and for tests.
  */

@@ -24,8 +24,8 @@ import org.hatask.Retry;
 import org.hatask.TaskContext;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.node.Engine;
@@ -100,7 +100,7 @@ class HostileRowsTest {
     private static final TaskDefinition PLACE = Tasks.of(Orders.class, "place");
 
     private static TestNodes nodes;
-    private static ArgumentCodec codec;
+    private static TaskCodec codec;
     private static HaTasks tasks;
     private static JdbcTemplate jdbc;
 

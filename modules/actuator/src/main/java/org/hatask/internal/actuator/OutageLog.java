@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.EngineLifecycle;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -78,7 +78,7 @@ public final class OutageLog implements EngineLifecycle {
 
     @Override
     public void start() {
-        ScheduledExecutorService scheduler = new GuardedScheduler(1, new DaemonThreads("ha-status-"));
+        ScheduledExecutorService scheduler = new GuardedScheduler(1, EngineThreads.numbered("ha-status-"));
         scheduler.scheduleWithFixedDelay(this::check, PERIOD_SECONDS, PERIOD_SECONDS, TimeUnit.SECONDS);
         timer = scheduler;
     }

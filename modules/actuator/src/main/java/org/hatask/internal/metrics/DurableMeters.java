@@ -26,8 +26,8 @@ import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.flow.LimitStatus;
 import org.hatask.internal.durable.model.TaskCounts;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.supervision.EngineLifecycle;
+import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.event.EventListener;
 
@@ -60,7 +60,7 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     public DurableMeters(TaskManager manager, Supplier<MeterRegistry> registry, Duration refreshInterval) {
         this.manager = manager;
         this.registry = registry;
-        this.refreshExecutor = DaemonThreads.newSerialExecutor("ha-metrics-");
+        this.refreshExecutor = EngineThreads.newSerialExecutor("ha-metrics-");
         this.refresher = new TaskCountsRefresher<>(
                 () -> manager.operatorReads().run("metrics", this::readFigures),
                 refreshInterval,

@@ -19,7 +19,7 @@ final class AssignedCandidacy implements Candidacy {
 
     private static final Logger log = LoggerFactory.getLogger(AssignedCandidacy.class);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState state;
     private final SingleFlight appointWrite;
     private boolean candidate;
@@ -33,7 +33,7 @@ final class AssignedCandidacy implements Candidacy {
     /** The appointment under which this node could not start its duties. */
     private OperatorCommands.@Nullable Appointment failedAppointment;
 
-    AssignedCandidacy(Store store, ClusterState state) {
+    AssignedCandidacy(CoordinationStore store, ClusterState state) {
         this.store = store;
         this.appointWrite = new SingleFlight(store.loop());
         this.state = state;

@@ -34,7 +34,7 @@ interface Candidacy {
      */
     static Candidacy create(
             StoreElection.ElectionStrategy strategy,
-            Store store,
+            CoordinationStore store,
             ClusterState state,
             LeaseRenewer lease,
             Runnable changed) {

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.hatask.internal.coordination.Store.LocalCopy;
+import org.hatask.internal.coordination.CoordinationStore.LocalCopy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the change notifications of a {@link Store} that only delivers snapshots of all records, such as a database. Holds this node's
+ * Provides the change notifications of a {@link CoordinationStore} that only delivers snapshots of all records, such as a database. Holds this node's
  * last {@link StoreContents}, and compares each new snapshot with the last one. The coordination thread (the {@link Loop}) owns the state.
  */
 public final class ContentsWatcher {
@@ -86,7 +86,7 @@ public final class ContentsWatcher {
         }
     }
 
-    /** Implements {@link Store#localCopy}. */
+    /** Implements {@link CoordinationStore#localCopy}. */
     public LocalCopy localCopy(String path, boolean viewsChildren, Runnable onLoaded, Runnable onChanged) {
         return new PathView(path, viewsChildren, onLoaded, onChanged);
     }

@@ -45,7 +45,7 @@ public final class CrashWitnesses {
     private static final int REQUIRED_WITNESSES = 2;
     private static final String SEPARATOR = "~";
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final ClusterState state;
     private final Predicate<String> hasLink;
@@ -70,7 +70,8 @@ public final class CrashWitnesses {
      * @param hasLink whether a link to this incarnation is open, in either direction
      * @param onDead called on the loop with the incarnation of each dead process; must not block
      */
-    public CrashWitnesses(Store store, ClusterState state, Predicate<String> hasLink, Consumer<String> onDead) {
+    public CrashWitnesses(
+            CoordinationStore store, ClusterState state, Predicate<String> hasLink, Consumer<String> onDead) {
         this.store = store;
         this.loop = store.loop();
         this.state = state;

@@ -47,7 +47,7 @@ final class DeadMasterRemover {
     /** Separates the epoch from the node id in the name of a witness record. */
     private static final char SEPARATOR = '~';
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
@@ -61,7 +61,7 @@ final class DeadMasterRemover {
     /** This node's witness records that may still exist in the store, by path. */
     private final Map<String, EphemeralRecord> witnesses = new LinkedHashMap<>();
 
-    DeadMasterRemover(Store store, ClusterState state) {
+    DeadMasterRemover(CoordinationStore store, ClusterState state) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();

@@ -24,7 +24,7 @@ abstract class ElectedCandidacy implements Candidacy {
     /** An appointment stops binding other nodes when the cluster has had no master for this many session timeouts. */
     private static final int APPOINTMENT_TIMEOUT_IN_SESSIONS = 2;
 
-    final Store store;
+    final CoordinationStore store;
     final ClusterState state;
     private final SingleFlight cancelWrite;
     private @Nullable String preferOthersReason;
@@ -41,7 +41,7 @@ abstract class ElectedCandidacy implements Candidacy {
      */
     private boolean appointmentExpired;
 
-    ElectedCandidacy(Store store, ClusterState state) {
+    ElectedCandidacy(CoordinationStore store, ClusterState state) {
         this.store = store;
         this.cancelWrite = new SingleFlight(store.loop());
         this.state = state;

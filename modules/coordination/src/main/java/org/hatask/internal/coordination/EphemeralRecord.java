@@ -7,13 +7,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maintains one ephemeral record of this node, which is a record that the {@link Store} deletes when the node's session ends. The user sets
+ * Maintains one ephemeral record of this node, which is a record that the {@link CoordinationStore} deletes when the node's session ends. The user sets
  * the desired state, and this class reconciles: it creates, updates or deletes the record until the store matches that state. Sends one
  * request at a time and tolerates lost responses. The coordination thread (the {@link Loop}) owns the state.
  */
 final class EphemeralRecord {
 
-    private final Store store;
+    private final CoordinationStore store;
     private final String path;
     private final RecordListener listener;
     private byte @Nullable [] desiredContent;
@@ -49,11 +49,11 @@ final class EphemeralRecord {
         default void onRefused(StoreResponse response) {}
     }
 
-    EphemeralRecord(Store store, String path) {
+    EphemeralRecord(CoordinationStore store, String path) {
         this(store, path, new RecordListener() {});
     }
 
-    EphemeralRecord(Store store, String path, RecordListener listener) {
+    EphemeralRecord(CoordinationStore store, String path, RecordListener listener) {
         this.store = store;
         this.path = path;
         this.listener = listener;

@@ -47,7 +47,7 @@ public final class LeaseRenewer {
         CLOSED
     }
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final LeaseUser leaseUser;
     private RenewerState state = RenewerState.NEW;
@@ -56,7 +56,7 @@ public final class LeaseRenewer {
     private long ticks;
     private int pendingRenewals;
 
-    public LeaseRenewer(Store store, LeaseUser leaseUser) {
+    public LeaseRenewer(CoordinationStore store, LeaseUser leaseUser) {
         this.store = store;
         this.loop = store.loop();
         this.leaseUser = leaseUser;
@@ -118,7 +118,7 @@ public final class LeaseRenewer {
     }
 
     /**
-     * Makes the lease valid without waiting for a tick. Some stores need a second write for that; see {@link Store#confirmationDelay()}.
+     * Makes the lease valid without waiting for a tick. Some stores need a second write for that; see {@link CoordinationStore#confirmationDelay()}.
      */
     public void establish(StoreSession current, Runnable renewal) {
         renewal.run();

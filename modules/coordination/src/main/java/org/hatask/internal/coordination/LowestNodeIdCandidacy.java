@@ -43,7 +43,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /** Whether the names may be stale with no notification pending, because a read failed or was postponed. */
     private boolean namesStale;
 
-    LowestNodeIdCandidacy(Store store, ClusterState state, LeaseRenewer lease, Runnable changed) {
+    LowestNodeIdCandidacy(CoordinationStore store, ClusterState state, LeaseRenewer lease, Runnable changed) {
         super(store, state);
         this.lease = lease;
         this.changed = changed;

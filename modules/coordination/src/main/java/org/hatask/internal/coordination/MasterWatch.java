@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class MasterWatch {
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
@@ -26,7 +26,11 @@ final class MasterWatch {
     private volatile List<MasterChange> history = List.of();
 
     MasterWatch(
-            Store store, ClusterState state, MastershipHolder holder, LeaseRenewer lease, MastershipAcquirer acquirer) {
+            CoordinationStore store,
+            ClusterState state,
+            MastershipHolder holder,
+            LeaseRenewer lease,
+            MastershipAcquirer acquirer) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();

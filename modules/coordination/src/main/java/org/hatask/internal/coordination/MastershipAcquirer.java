@@ -32,7 +32,7 @@ final class MastershipAcquirer {
     /** The number of session timeouts after which an invalid master record is deleted. Until then its writer may still act as master. */
     private static final int INVALID_RECORD_SESSIONS = 2;
 
-    private final Store store;
+    private final CoordinationStore store;
     private final StorePaths paths;
     private final ClusterState state;
     private final MasterTransactions transactions;
@@ -76,7 +76,7 @@ final class MastershipAcquirer {
      */
     private record InvalidMasterRecord(long revision, int epoch, long sinceNanos) {}
 
-    MastershipAcquirer(Store store, ClusterState state, MasterTransactions transactions) {
+    MastershipAcquirer(CoordinationStore store, ClusterState state, MasterTransactions transactions) {
         this.store = store;
         this.paths = store.paths();
         this.state = state;

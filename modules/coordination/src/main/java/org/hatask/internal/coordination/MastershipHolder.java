@@ -45,7 +45,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private static final Duration RELEASE_WAIT = Duration.ofSeconds(3);
     private static final Duration RELEASE_WAIT_UNCONNECTED = Duration.ofSeconds(1);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final ClusterState cluster;
     private final MasterTransactions transactions;
@@ -68,7 +68,10 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     private String releaseCause = "";
 
     MastershipHolder(
-            StoreElection.ElectionStrategy strategy, Store store, ClusterState cluster, MastershipListener listener) {
+            StoreElection.ElectionStrategy strategy,
+            CoordinationStore store,
+            ClusterState cluster,
+            MastershipListener listener) {
         this.store = store;
         this.loop = store.loop();
         this.cluster = cluster;

@@ -19,13 +19,13 @@ final class MastershipNotifier {
 
     private static final Logger log = LoggerFactory.getLogger(MastershipNotifier.class);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState state;
     private final LeaseRenewer lease;
     private final MastershipListener listener;
     private @Nullable MasterTerm announcedTerm;
 
-    MastershipNotifier(Store store, ClusterState state, LeaseRenewer lease, MastershipListener listener) {
+    MastershipNotifier(CoordinationStore store, ClusterState state, LeaseRenewer lease, MastershipListener listener) {
         this.store = store;
         this.state = state;
         this.lease = lease;

@@ -9,7 +9,7 @@ final class OldestCandidacy extends ElectedCandidacy {
 
     private final CandidateQueue queue;
 
-    OldestCandidacy(Store store, ClusterState state, Runnable changed) {
+    OldestCandidacy(CoordinationStore store, ClusterState state, Runnable changed) {
         super(store, state);
         this.queue = store.queue(state, changed);
     }

@@ -15,14 +15,14 @@ public final class OperatorCommandsWatch {
 
     private static final Logger log = LoggerFactory.getLogger(OperatorCommandsWatch.class);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final String path;
     private final Runnable changed;
     private final RecordCache cache;
     private OperatorCommands lastKnownCommands = OperatorCommands.NONE;
 
     /** @param changed called on the loop after the record has changed */
-    OperatorCommandsWatch(Store store, Runnable changed) {
+    OperatorCommandsWatch(CoordinationStore store, Runnable changed) {
         this.store = store;
         this.path = store.paths().assigned();
         this.changed = changed;

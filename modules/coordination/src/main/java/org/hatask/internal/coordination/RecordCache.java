@@ -5,7 +5,7 @@ import java.util.Optional;
 
 /**
  * Keeps an up-to-date copy of records of the coordination store, so that reading them needs no request. Adds a lifecycle to
- * {@link Store.LocalCopy}: the cache tolerates repeated calls of start and close, and reports whether loading has finished. The
+ * {@link CoordinationStore.LocalCopy}: the cache tolerates repeated calls of start and close, and reports whether loading has finished. The
  * coordination thread (the {@link Loop}) owns the state.
  */
 public final class RecordCache {
@@ -17,14 +17,14 @@ public final class RecordCache {
         CLOSED
     }
 
-    private final Store.LocalCopy copy;
+    private final CoordinationStore.LocalCopy copy;
     private CacheState state = CacheState.NEW;
 
     /**
      * @param cacheChildren whether to cache the records directly below the path instead of the record at the path
      * @param onChanged called on the loop when loading has finished, and after every change, even during loading
      */
-    public RecordCache(Store store, String path, boolean cacheChildren, Runnable onChanged) {
+    public RecordCache(CoordinationStore store, String path, boolean cacheChildren, Runnable onChanged) {
         this.copy = store.localCopy(path, cacheChildren, () -> onLoaded(onChanged), onChanged);
     }
 

@@ -17,7 +17,7 @@ public final class RecordQueue implements CandidateQueue {
     private static final byte[] EMPTY = {};
     private static final char SEPARATOR = '~';
 
-    private final Store store;
+    private final CoordinationStore store;
     private final RecordCache cache;
     private final String prefix;
     private final Runnable onChanged;
@@ -27,7 +27,7 @@ public final class RecordQueue implements CandidateQueue {
     private @Nullable EphemeralRecord ownRecord;
     private int entryCount;
 
-    public RecordQueue(Store store, ClusterState state, Runnable onChanged) {
+    public RecordQueue(CoordinationStore store, ClusterState state, Runnable onChanged) {
         this.store = store;
         this.onChanged = onChanged;
         Node self = state.view().self();

@@ -37,7 +37,7 @@ public final class StoreCommandHandler implements CommandHandler {
     private static final Duration RETRY_PAUSE = Duration.ofMillis(250);
     private static final Duration EXTRA_RESULT_WAIT = Duration.ofSeconds(15);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
@@ -48,7 +48,8 @@ public final class StoreCommandHandler implements CommandHandler {
      * @param operatorChoosesMaster whether only operators choose the master
      * @param resultWait how long a submission waits for the result before reporting that the command is still in progress
      */
-    public StoreCommandHandler(Store store, ClusterState state, boolean operatorChoosesMaster, Duration resultWait) {
+    public StoreCommandHandler(
+            CoordinationStore store, ClusterState state, boolean operatorChoosesMaster, Duration resultWait) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();

@@ -12,7 +12,7 @@ import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot of all records of a cluster, for the implementations of {@link Store} that keep the records as one unit, such as a database or
+ * A snapshot of all records of a cluster, for the implementations of {@link CoordinationStore} that keep the records as one unit, such as a database or
  * memory. Gives them the transaction rules of ZooKeeper. The records are few and small. Immutable.
  *
  * @param revision increases with every change

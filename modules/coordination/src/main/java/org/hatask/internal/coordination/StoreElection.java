@@ -13,7 +13,7 @@ import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link MasterElection} on a {@link Store}. Combines a {@link MastershipHolder}, which acquires and holds the mastership, with a
+ * The {@link MasterElection} on a {@link CoordinationStore}. Combines a {@link MastershipHolder}, which acquires and holds the mastership, with a
  * {@link DeadMasterRemover}, which speeds up the takeover after a crash. The master acts only while its session with the store is
  * guaranteed to be alive; that time is its lease. Nodes that are not eligible, accept no tasks or are drained only watch the master.
  *
@@ -44,7 +44,8 @@ public final class StoreElection implements MasterElection {
     }
 
     /** @param listener called on the store's loop */
-    public StoreElection(ElectionStrategy strategy, Store store, ClusterState state, MastershipListener listener) {
+    public StoreElection(
+            ElectionStrategy strategy, CoordinationStore store, ClusterState state, MastershipListener listener) {
         this.loop = store.loop();
         this.state = state;
         this.holder = new MastershipHolder(strategy, store, state, listener);

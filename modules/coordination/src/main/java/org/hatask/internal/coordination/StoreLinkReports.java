@@ -18,12 +18,12 @@ public final class StoreLinkReports implements LinkReports {
     /** The number of bytes that are read from a report. */
     private static final int MAX_BYTES = 16 * 1024;
 
-    private final Store store;
+    private final CoordinationStore store;
     private final RecordCache cache;
     private @Nullable EphemeralRecord ownRecord;
     private List<String> ownLines = List.of();
 
-    public StoreLinkReports(Store store) {
+    public StoreLinkReports(CoordinationStore store) {
         this.store = store;
         this.cache = new RecordCache(store, store.paths().unreachable(), true, () -> {});
     }

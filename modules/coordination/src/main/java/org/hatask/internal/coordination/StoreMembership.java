@@ -16,7 +16,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Membership} on a {@link Store}, in which each member owns an ephemeral record: a record that the store deletes when the
+ * The {@link Membership} on a {@link CoordinationStore}, in which each member owns an ephemeral record: a record that the store deletes when the
  * member's session ends. This class writes the record of this node, and publishes all members and the operator commands to the
  * {@link ClusterState}. The coordination thread (the {@link Loop}) owns the state.
  *
@@ -35,7 +35,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private static final String ID_CONFLICT_PROBLEM = "membership";
     private static final String ACCESS_PROBLEM = "access";
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
@@ -70,7 +70,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
      * @param socketSupplier identifies the socket on which this process listens, uniquely across machines, or returns null. Called by
      *     {@link #start()}
      */
-    public StoreMembership(Store store, ClusterState state, Supplier<@Nullable String> socketSupplier) {
+    public StoreMembership(CoordinationStore store, ClusterState state, Supplier<@Nullable String> socketSupplier) {
         this.socketSupplier = socketSupplier;
         this.store = store;
         this.loop = store.loop();
@@ -84,7 +84,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         this.memberCache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
         this.commandsWatch = new OperatorCommandsWatch(store, this::recomputeSoon);
         this.ownRecord = new EphemeralRecord(store, paths.member(id), this);
-        store.addListener(new Store.SessionListener() {
+        store.addListener(new CoordinationStore.SessionListener() {
             @Override
             public void onConnected(StoreSession session) {
                 loop.execute(() -> join(session));
@@ -148,7 +148,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     }
 
     /** Shows or clears the problem that the store denies access to the cluster's records. */
-    public static void reportAccess(Store store, StoreResponse response) {
+    public static void reportAccess(CoordinationStore store, StoreResponse response) {
         if (response.result() == StoreResponse.ResultCode.REFUSED) {
             String text =
                     store.name() + " refuses access below " + store.paths().root() + " (" + response.detail()

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.hatask.internal.cluster.Assignment;
 
-/** The paths of a cluster's records in the coordination {@link Store}. The paths are absolute, so they are the same in external tools. */
+/** The paths of a cluster's records in the coordination {@link CoordinationStore}. The paths are absolute, so they are the same in external tools. */
 public record StorePaths(String cluster) {
 
     /** The parent of the records of all clusters. */

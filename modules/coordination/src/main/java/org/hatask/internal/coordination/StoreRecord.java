@@ -3,7 +3,7 @@ package org.hatask.internal.coordination;
 import java.time.Instant;
 
 /**
- * A record in the {@link Store}.
+ * A record in the {@link CoordinationStore}.
  *
  * @param value the content
  * @param version 0 after the creation; increases by one with every change of the content

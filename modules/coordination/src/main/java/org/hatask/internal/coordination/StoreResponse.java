@@ -6,7 +6,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The response to a read or write request to the coordination {@link Store}.
+ * The response to a read or write request to the coordination {@link CoordinationStore}.
  *
  * @param result the result of the whole request
  * @param failedIndex the index of the write whose condition failed, or -1

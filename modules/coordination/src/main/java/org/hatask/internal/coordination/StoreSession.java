@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A session with the {@link Store}. The session expires if the store receives no heartbeat for the timeout, and the store then deletes the
+ * A session with the {@link CoordinationStore}. The session expires if the store receives no heartbeat for the timeout, and the store then deletes the
  * session's ephemeral records. The lease is the time for which the session is guaranteed to stay alive; a node acts as master only during
  * that time.
  *

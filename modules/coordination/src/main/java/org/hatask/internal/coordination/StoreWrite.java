@@ -1,7 +1,7 @@
 package org.hatask.internal.coordination;
 
 /**
- * One write of a transaction in the coordination {@link Store}. If the condition of any write fails, the whole transaction fails.
+ * One write of a transaction in the coordination {@link CoordinationStore}. If the condition of any write fails, the whole transaction fails.
  *
  * @param path the path of the record
  * @param value the new content; empty for checks and deletions

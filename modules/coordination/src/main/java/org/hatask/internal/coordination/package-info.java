@@ -1,6 +1,6 @@
 /**
  * Membership, master election and operator commands. The logic is shared by all stores and uses only the {@link
- * org.hatask.internal.coordination.Store} interface. Each store has an adapter in a package of its own.
+ * org.hatask.internal.coordination.CoordinationStore} interface. Each store has an adapter in a package of its own.
  *
  * <p>This package uses the following terms:
  *

@@ -36,7 +36,7 @@ public class ElectionNode implements AutoCloseable {
 
     /** Creates the election of a node. */
     public interface ElectionFactory {
-        MasterElection create(Store store, ClusterState state, MastershipListener listener);
+        MasterElection create(CoordinationStore store, ClusterState state, MastershipListener listener);
     }
 
     public static final ElectionFactory OLDEST = (store, state, listener) ->
@@ -51,7 +51,7 @@ public class ElectionNode implements AutoCloseable {
     public final StoreMembership membership;
     public final List<String> events = new CopyOnWriteArrayList<>();
     public volatile long gainedNanos;
-    private final Store anyStore;
+    private final CoordinationStore anyStore;
     private final Coordination coordination;
     private final ExecutorService notifier = Executors.newSingleThreadExecutor();
     private final MasterElection election;
@@ -69,7 +69,7 @@ public class ElectionNode implements AutoCloseable {
      * @param store a store that only this node uses
      * @param operatorChoosesMaster whether only operators choose the master
      */
-    public <S extends Store & Coordination> ElectionNode(
+    public <S extends CoordinationStore & Coordination> ElectionNode(
             Node node, S store, ElectionFactory strategy, boolean operatorChoosesMaster) {
         this.node = node;
         this.state = new ClusterState(node, notifier);

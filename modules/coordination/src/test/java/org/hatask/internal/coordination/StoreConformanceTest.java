@@ -16,37 +16,37 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Store.LocalCopy;
+import org.hatask.internal.coordination.CoordinationStore.LocalCopy;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the contract that the coordination logic requires of every {@link Store}. */
+/** Tests the contract that the coordination logic requires of every {@link CoordinationStore}. */
 @Timeout(120)
 public abstract class StoreConformanceTest {
 
-    private final List<Store> stores = new ArrayList<>();
+    private final List<CoordinationStore> stores = new ArrayList<>();
 
     /** The session timeout of stores that are created afterwards. Long, unless a test waits for an expiry. */
     protected Duration sessionTimeout = Duration.ofSeconds(12);
 
     /** Creates and starts the store of another node in the same cluster. The cluster is empty at the start of a test. */
-    protected abstract Store newStore(String nodeId) throws Exception;
+    protected abstract CoordinationStore newStore(String nodeId) throws Exception;
 
     /** Closes the store, as a graceful shutdown does. */
-    protected abstract void close(Store store);
+    protected abstract void close(CoordinationStore store);
 
     /** Expires the store's session. */
-    protected abstract void endSession(Store store) throws Exception;
+    protected abstract void endSession(CoordinationStore store) throws Exception;
 
     @AfterEach
     protected final void closeAll() {
         List.copyOf(stores).forEach(this::stop);
     }
 
-    protected final Store connect(String nodeId) throws Exception {
-        Store store = newStore(nodeId);
+    protected final CoordinationStore connect(String nodeId) throws Exception {
+        CoordinationStore store = newStore(nodeId);
         stores.add(store);
         // On a busy machine the first session may expire before the first request.
         await().until(() -> {
@@ -59,21 +59,21 @@ public abstract class StoreConformanceTest {
         return store;
     }
 
-    protected final void stop(Store store) {
+    protected final void stop(CoordinationStore store) {
         if (stores.remove(store)) {
             close(store);
         }
     }
 
-    protected static StoreSession session(Store store) {
+    protected static StoreSession session(CoordinationStore store) {
         return Objects.requireNonNull(store.session());
     }
 
-    protected static StoreResponse write(Store store, StoreWrite... writes) throws Exception {
+    protected static StoreResponse write(CoordinationStore store, StoreWrite... writes) throws Exception {
         return session(store).write(List.of(writes)).get(60, TimeUnit.SECONDS);
     }
 
-    protected static StoreRecord read(Store store, String path) throws Exception {
+    protected static StoreRecord read(CoordinationStore store, String path) throws Exception {
         return session(store).read(List.of(path)).get(60, TimeUnit.SECONDS).recordAt(0);
     }
 
@@ -83,7 +83,7 @@ public abstract class StoreConformanceTest {
 
     @Test
     void writesAreAtomicAndTheFirstFailureIsReported() throws Exception {
-        Store a = connect("a");
+        CoordinationStore a = connect("a");
         String one = a.paths().members() + "/one";
         String two = a.paths().members() + "/two";
         assertThat(write(a, StoreWrite.create(one, text("ü1")), StoreWrite.createEphemeral(two, text("")))
@@ -117,7 +117,7 @@ public abstract class StoreConformanceTest {
 
     @Test
     void onlyOneWriteToTheSameVersionSucceeds() throws Exception {
-        List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
+        List<CoordinationStore> all = List.of(connect("a"), connect("b"), connect("c"));
         String path = all.get(0).paths().epoch();
         int each = 15;
 
@@ -142,8 +142,8 @@ public abstract class StoreConformanceTest {
 
     @Test
     void ephemeralRecordsEndWithTheSessionAndWatchersAreNotified() throws Exception {
-        Store a = connect("a");
-        Store b = connect("b");
+        CoordinationStore a = connect("a");
+        CoordinationStore b = connect("b");
         String members = a.paths().members();
         AtomicInteger filled = new AtomicInteger();
         LocalCopy copy = b.localCopy(members, true, filled::incrementAndGet, () -> {});
@@ -182,10 +182,10 @@ public abstract class StoreConformanceTest {
 
     @Test
     void aLostSessionIsReportedAndItsRequestsAreNotExecuted() throws Exception {
-        Store a = connect("a");
+        CoordinationStore a = connect("a");
         StoreSession former = session(a);
         CompletableFuture<Void> lost = new CompletableFuture<>();
-        a.addListener(new Store.SessionListener() {
+        a.addListener(new CoordinationStore.SessionListener() {
             @Override
             public void onSessionLost() {
                 lost.complete(null);
@@ -207,7 +207,7 @@ public abstract class StoreConformanceTest {
     @Test
     void aRenewedLeaseStaysValidAndIsShorterThanTheSessionTimeout() throws Exception {
         sessionTimeout = Duration.ofSeconds(2);
-        Store a = connect("a");
+        CoordinationStore a = connect("a");
         await().during(a.sessionTimeout().multipliedBy(2)).until(() -> {
             StoreSession session = a.session();
             if (session == null) {
@@ -221,8 +221,8 @@ public abstract class StoreConformanceTest {
 
     @Test
     void severalSessionsCanCreateTheSameMissingRecords() throws Exception {
-        Store a = connect("a");
-        Store b = connect("b");
+        CoordinationStore a = connect("a");
+        CoordinationStore b = connect("b");
         String top = a.paths().members() + "/top";
         List<String> wanted = List.of(top, top + "/below");
         CompletableFuture<StoreResponse> one = session(a).createMissing(wanted);
@@ -238,9 +238,9 @@ public abstract class StoreConformanceTest {
 
     @Test
     void theOldestCandidateIsFirstInTheQueue() throws Exception {
-        List<Store> all = List.of(connect("a"), connect("b"), connect("c"));
+        List<CoordinationStore> all = List.of(connect("a"), connect("b"), connect("c"));
         List<CandidateQueue> queues = new ArrayList<>();
-        for (Store store : all) {
+        for (CoordinationStore store : all) {
             CandidateQueue queue = onLoop(store, () -> store.queue(state(), () -> {}));
             store.loop().execute(queue::enter);
             await().until(() -> onLoop(store, () -> queue.path() != null));
@@ -256,7 +256,7 @@ public abstract class StoreConformanceTest {
         await().until(() -> first(all.subList(0, 2), queues).equals(List.of(0)));
     }
 
-    private static List<Integer> first(List<Store> stores, List<CandidateQueue> queues) throws Exception {
+    private static List<Integer> first(List<CoordinationStore> stores, List<CandidateQueue> queues) throws Exception {
         List<Integer> first = new ArrayList<>();
         for (int i = 0; i < stores.size(); i++) {
             if (onLoop(stores.get(i), queues.get(i)::isFirst)) {
@@ -266,7 +266,7 @@ public abstract class StoreConformanceTest {
         return first;
     }
 
-    protected static <T> T onLoop(Store store, Supplier<T> action) throws Exception {
+    protected static <T> T onLoop(CoordinationStore store, Supplier<T> action) throws Exception {
         return CompletableFuture.supplyAsync(action, store.loop()).get(60, TimeUnit.SECONDS);
     }
 

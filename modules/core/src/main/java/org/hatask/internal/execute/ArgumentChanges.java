@@ -35,12 +35,12 @@ public final class ArgumentChanges {
     /** The full budget of a task. */
     private static final long BUDGET_NANOS = Duration.ofMillis(500).toNanos();
 
-    private final @Nullable ArgumentCodec codec;
+    private final @Nullable TaskCodec codec;
     private final LongSupplier nanoTime;
     private final Map<String, TaskCheck> checks = new ConcurrentHashMap<>();
 
     /** @param codec null to check nothing */
-    public ArgumentChanges(@Nullable ArgumentCodec codec, LongSupplier nanoTime) {
+    public ArgumentChanges(@Nullable TaskCodec codec, LongSupplier nanoTime) {
         this.codec = codec;
         this.nanoTime = nanoTime;
     }
@@ -58,13 +58,13 @@ public final class ArgumentChanges {
     private final class TaskCheck {
 
         private final TaskDefinition task;
-        private final ArgumentCodec format;
+        private final TaskCodec format;
         private final Set<Integer> reportedParameters = ConcurrentHashMap.newKeySet();
 
         /** The time at which the budget is full again. */
         private final AtomicLong refilledNanos = new AtomicLong(nanoTime.getAsLong());
 
-        TaskCheck(TaskDefinition task, ArgumentCodec format) {
+        TaskCheck(TaskDefinition task, TaskCodec format) {
             this.task = task;
             this.format = format;
         }

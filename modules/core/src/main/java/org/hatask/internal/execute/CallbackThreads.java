@@ -4,6 +4,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.EngineThreads;
 
 /**
  * Runs work that may block in the application's code, such as the completion of a future with callbacks. The number of
@@ -12,7 +13,12 @@ import java.util.concurrent.TimeUnit;
 public final class CallbackThreads implements Executor, AutoCloseable {
 
     private final ThreadPoolExecutor threads = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-callback-"));
+            0,
+            Integer.MAX_VALUE,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            EngineThreads.numbered("ha-callback-"));
 
     /** Wakes one thread at a time, so that a burst of short jobs does not start a thread for each job. */
     private final FairPool jobs = new FairPool(Integer.MAX_VALUE, threads, true);

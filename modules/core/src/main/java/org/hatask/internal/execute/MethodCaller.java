@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
 import org.hatask.internal.execute.TaskObserver.RunObserver;
+import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,7 +45,7 @@ final class MethodCaller {
      * Cancels futures, whose callbacks may block, and finishes asynchronous parents of batches. Never closed, because attempts are still stopped after the executor
      * has closed.
      */
-    private final ExecutorService cancellations = Executors.newCachedThreadPool(new DaemonThreads("ha-cancel-"));
+    private final ExecutorService cancellations = Executors.newCachedThreadPool(EngineThreads.numbered("ha-cancel-"));
 
     private volatile Children.Factory childrenFactory = (task, attempt, journal) -> {
         throw new HaException(

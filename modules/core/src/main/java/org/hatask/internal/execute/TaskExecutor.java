@@ -25,6 +25,7 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Executes tasks on this node. An {@link Attempt} is <em>local</em> if this node has made the call, <em>remote</em> if
  * another node has, and <em>durable</em> if it comes from the task store. All run in the same way and, except in the
- * transaction of a test, never on the caller's thread. They differ only in the thread limit that applies; see {@link TaskThreads}. This class admits
+ * transaction of a test, never on the caller's thread. They differ only in the thread limit that applies; see {@link TaskPools}. This class admits
  * attempts (decides whether they may start), tracks them and stops them. {@link MethodCaller} calls their methods.
  *
  * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A {@link
@@ -58,7 +59,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final TaskInvoker invoker;
     private final LongSupplier nanoTime;
     private final ExecutorSettings settings;
-    private final TaskThreads threads;
+    private final TaskPools threads;
     private final ThreadState threadState;
     private final MethodCaller methodCaller;
     private final Thread watchdog;
@@ -120,9 +121,9 @@ public final class TaskExecutor implements AutoCloseable {
         this.settings = settings;
         this.remoteAttemptSlots =
                 new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
-        this.threads = new TaskThreads(settings);
+        this.threads = new TaskPools(settings);
         this.drains = new Drains(runningAttempts, nanoTime);
-        this.watchdog = new DaemonThreads("ha-watchdog-").newThread(this::watchUntilClosed);
+        this.watchdog = EngineThreads.numbered("ha-watchdog-").newThread(this::watchUntilClosed);
         this.watchdog.start();
     }
 
@@ -157,7 +158,7 @@ public final class TaskExecutor implements AutoCloseable {
                 remoteAttemptSlots.release(task);
             }
         });
-        TaskThreads.PoolKind source = journal == null ? TaskThreads.PoolKind.REMOTE : TaskThreads.PoolKind.DURABLE;
+        TaskPools.PoolKind source = journal == null ? TaskPools.PoolKind.REMOTE : TaskPools.PoolKind.DURABLE;
         start(runningAttempt, threads.pool(source, attempt.depth()), checkOfArguments(attempt, journal));
         // A copy, because cancelling the stage itself would skip its action.
         return releasedOutcome.copy();
@@ -215,11 +216,8 @@ public final class TaskExecutor implements AutoCloseable {
         }
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
         boolean startsAtOnce =
-                blocking && attempt.depth() <= TaskThreads.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
-        start(
-                runningAttempt,
-                startsAtOnce ? null : threads.pool(TaskThreads.PoolKind.LOCAL, attempt.depth()),
-                decorator);
+                blocking && attempt.depth() <= TaskPools.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
+        start(runningAttempt, startsAtOnce ? null : threads.pool(TaskPools.PoolKind.LOCAL, attempt.depth()), decorator);
         return result;
     }
 

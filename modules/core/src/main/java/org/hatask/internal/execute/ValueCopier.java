@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ValueCopier {
 
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
 
-    public ValueCopier(ArgumentCodec codec) {
+    public ValueCopier(TaskCodec codec) {
         this.codec = codec;
     }
 

@@ -2,7 +2,7 @@ package org.hatask.internal.failure;
 
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +15,7 @@ public final class HealthTimer implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(HealthTimer.class);
     private static final long PERIOD_MILLIS = 50;
 
-    private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, new DaemonThreads("ha-health-"));
+    private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, EngineThreads.numbered("ha-health-"));
 
     /** Starts the timer. Each tick checks this node for stuck tasks, and then evaluates the health of all nodes. */
     public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health) {

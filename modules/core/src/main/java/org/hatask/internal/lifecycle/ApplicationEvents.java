@@ -5,7 +5,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
 import org.hatask.internal.coordination.CoordinationProblems;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +39,7 @@ final class ApplicationEvents implements AutoCloseable {
         this.publisher = publisher;
         this.loop = loop;
         this.problems = problems;
-        this.eventThread = DaemonThreads.newSerialExecutor("ha-application-events-");
+        this.eventThread = EngineThreads.newSerialExecutor("ha-application-events-");
         eventThread.setRejectedExecutionHandler(
                 (task, closed) -> log.trace("Dropped an application event, because the publisher is closed"));
     }

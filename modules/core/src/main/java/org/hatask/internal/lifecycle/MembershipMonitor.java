@@ -9,7 +9,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.link.LinkInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +34,7 @@ public final class MembershipMonitor {
     private static final int CHECKS_PER_SESSION = 4;
     private static final int CHECKS_TO_CONFIRM = 2 * CHECKS_PER_SESSION;
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState cluster;
     private final Supplier<List<LinkInfo>> links;
     private final Clock clock;
@@ -44,7 +44,7 @@ public final class MembershipMonitor {
 
     /** @param onEvictionChanged called when {@link ClusterState#isEvicted()} has changed; must not block */
     public MembershipMonitor(
-            Store store,
+            CoordinationStore store,
             ClusterState cluster,
             Supplier<List<LinkInfo>> links,
             Clock clock,

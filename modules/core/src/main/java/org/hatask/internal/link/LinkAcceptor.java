@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,7 +29,7 @@ final class LinkAcceptor {
     private final LinkRegistry registry;
     private final HandshakeAdmission admission;
     private final Set<AcceptedEndpoint> handshakes = ConcurrentHashMap.newKeySet();
-    private final ExecutorService closers = DaemonThreads.newElasticPool(4, "ha-link-close-");
+    private final ExecutorService closers = EngineThreads.newElasticPool(4, "ha-link-close-");
     private final LogThrottle<String> addressThrottle = new LogThrottle<>(Duration.ofSeconds(1));
     private final LogThrottle<String> reasonThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     /** The senders of recent greetings with a wrong key. A node repeats such a dial at least every five seconds. */

@@ -1,11 +1,11 @@
 package org.hatask.internal.link;
 
-import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskCodec;
 
 /** The settings and components that all links of this node share. */
 record LinkContext(
         LinkSettings settings,
-        ArgumentCodec codec,
+        TaskCodec codec,
         TaskReceiver receiver,
         ServedCalls served,
         Link.LinkListener listener) {}

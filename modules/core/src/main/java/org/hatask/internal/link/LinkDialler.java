@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.link.Handshake.PeerId;
 import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.hatask.internal.link.PeerLinks.DialFailure;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +52,7 @@ final class LinkDialler {
     private final LinkRegistry registry;
     private final ScheduledExecutorService timer;
 
-    private final ExecutorService threads = DaemonThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
+    private final ExecutorService threads = EngineThreads.newElasticPool(MAX_DIALS, "ha-link-dial-");
     private final LogThrottle<PeerId> warningThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     private volatile WatchList watchList = new WatchList(Map.of(), null);
 

@@ -11,8 +11,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +33,12 @@ final class LinkRegistry {
     private final LinkMemoryBudget memory;
     private final Map<PeerId, PeerLinks> peers = new ConcurrentHashMap<>();
     private final ExecutorService writers = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, 10, TimeUnit.SECONDS, new SynchronousQueue<>(), new DaemonThreads("ha-link-write-"));
+            0,
+            Integer.MAX_VALUE,
+            10,
+            TimeUnit.SECONDS,
+            new SynchronousQueue<>(),
+            EngineThreads.numbered("ha-link-write-"));
     private final AtomicBoolean closed = new AtomicBoolean();
     /** Whether this node is stopping and has asked its peers to send no more calls. */
     private volatile boolean leaving;

@@ -14,12 +14,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.link.Handshake.LocalIdentity;
 import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -60,7 +60,7 @@ public final class LinkTransport implements AutoCloseable {
     private final LinkDialler dialler;
     private final LinkAcceptor acceptor;
     private final PeerMonitor monitor;
-    private final ScheduledExecutorService timer = new GuardedScheduler(1, new DaemonThreads("ha-link-timer-"));
+    private final ScheduledExecutorService timer = new GuardedScheduler(1, EngineThreads.numbered("ha-link-timer-"));
     private final ServedCalls servedCalls = new ServedCalls();
     private final AtomicLong callIds = new AtomicLong();
     private final List<ReportListener> reportListeners = new CopyOnWriteArrayList<>();
@@ -83,7 +83,7 @@ public final class LinkTransport implements AutoCloseable {
             String cluster,
             Supplier<Node> self,
             ClusterKeys keys,
-            ArgumentCodec codec,
+            TaskCodec codec,
             TaskReceiver receiver,
             Supplier<NodeReport> report,
             LinkSettings settings,
@@ -100,7 +100,7 @@ public final class LinkTransport implements AutoCloseable {
             String cluster,
             Supplier<Node> self,
             ClusterKeys keys,
-            ArgumentCodec codec,
+            TaskCodec codec,
             TaskReceiver receiver,
             Supplier<NodeReport> report,
             LinkSettings settings,
@@ -113,7 +113,7 @@ public final class LinkTransport implements AutoCloseable {
             String cluster,
             Supplier<Node> self,
             ClusterKeys keys,
-            ArgumentCodec codec,
+            TaskCodec codec,
             TaskReceiver receiver,
             Supplier<NodeReport> report,
             LinkSettings settings,
@@ -159,7 +159,7 @@ public final class LinkTransport implements AutoCloseable {
      * stages must neither block nor call {@link Outcome#decode()}. Cancelling the future requests the node to stop the
      * attempt, and does not wait.
      *
-     * @param arguments the result of {@link org.hatask.internal.execute.ArgumentCodec#writeArguments}
+     * @param arguments the result of {@link org.hatask.internal.execute.TaskCodec#writeArguments}
      */
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
         return route(

@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 
 /** Attaches one node to a {@link MemoryNetwork}, and can disconnect the node to simulate a network failure. Thread-safe. */
@@ -19,7 +19,7 @@ public final class MemoryPort implements Connector {
     private static final ClientAddress LOOPBACK = ClientAddress.of("127.0.0.1");
 
     private final MemoryNetwork network;
-    private final ExecutorService reader = Executors.newSingleThreadExecutor(new DaemonThreads("ha-link-memory-"));
+    private final ExecutorService reader = Executors.newSingleThreadExecutor(EngineThreads.numbered("ha-link-memory-"));
 
     /** This node's ends of the open connections. */
     private final Set<MemoryWire> wires = ConcurrentHashMap.newKeySet();

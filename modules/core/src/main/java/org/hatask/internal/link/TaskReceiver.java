@@ -9,12 +9,12 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
@@ -35,11 +35,11 @@ public final class TaskReceiver {
     private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(365);
 
     private final Supplier<TaskRegistry> registry;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final TaskExecutor executor;
 
     /** Creates a receiver. The {@code registry} supplier is called for every call and must not block. */
-    public TaskReceiver(Supplier<TaskRegistry> registry, ArgumentCodec codec, TaskExecutor executor) {
+    public TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, TaskExecutor executor) {
         this.registry = registry;
         this.codec = codec;
         this.executor = executor;

@@ -15,18 +15,18 @@ import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreCommandHandler;
 import org.hatask.internal.coordination.StoreElection;
 import org.hatask.internal.coordination.StoreMembership;
 import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.hatask.internal.coordination.groups.StoreGroups;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.Drains;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.lifecycle.GroupRole;
 import org.hatask.internal.lifecycle.MasterRole;
+import org.hatask.internal.supervision.EngineThreads;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -44,9 +44,9 @@ public final class ClusterParts implements AutoCloseable {
     final RoleReadiness readiness;
 
     /** Publishes the cluster events in order. */
-    final ExecutorService eventThread = DaemonThreads.newSerialExecutor("ha-events-");
+    final ExecutorService eventThread = EngineThreads.newSerialExecutor("ha-events-");
 
-    private final ExecutorService transitionThread = DaemonThreads.newSerialExecutor("ha-duties-");
+    private final ExecutorService transitionThread = EngineThreads.newSerialExecutor("ha-duties-");
 
     /** Looked up lazily, because the engine depends on the masterships, and must react when they end. */
     private final Supplier<Engine> engine;
@@ -68,7 +68,7 @@ public final class ClusterParts implements AutoCloseable {
             EngineSettings settings,
             String name,
             NodeIdentity identity,
-            Store sharedStore,
+            CoordinationStore sharedStore,
             Coordination coordination,
             Duration connectWait,
             ConfigurableApplicationContext context) {

@@ -26,8 +26,8 @@ import org.hatask.internal.dispatch.Strategies;
 import org.hatask.internal.dispatch.SubmissionCheck;
 import org.hatask.internal.dispatch.TaskLoadBalancer;
 import org.hatask.internal.execute.ArgumentChanges;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallbackThreads;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
@@ -79,7 +79,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final HealthTimer healthTimer;
     private final ClusterParts cluster;
     private final MasterComponents components;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final TaskExecutor executor;
     private final NodeHealth health;
     private final StuckTaskWatchdog watchdog;
@@ -108,7 +108,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         deadline = context.getBean(ShutdownDeadline.class);
 
         ConfigurableListableBeanFactory beans = context.getBeanFactory();
-        codec = new ArgumentCodec(
+        codec = new TaskCodec(
                 settings.link().maxMessageSize(),
                 settings.applicationPackages(),
                 beans.getBean(KnownBeans.class),
@@ -319,7 +319,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return components;
     }
 
-    public ArgumentCodec codec() {
+    public TaskCodec codec() {
         return codec;
     }
 

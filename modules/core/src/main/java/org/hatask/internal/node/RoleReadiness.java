@@ -6,7 +6,7 @@ import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ApplicationListener;
@@ -27,7 +27,7 @@ final class RoleReadiness implements ClusterListener {
     private final BooleanSupplier roleAcceptsTraffic;
 
     /** Publishes the changes, and may be blocked by the application's listeners. */
-    private final ThreadPoolExecutor publisher = DaemonThreads.newSerialExecutor("ha-readiness-");
+    private final ThreadPoolExecutor publisher = EngineThreads.newSerialExecutor("ha-readiness-");
 
     private boolean started;
     private boolean stopping;

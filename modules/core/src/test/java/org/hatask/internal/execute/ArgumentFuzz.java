@@ -41,7 +41,7 @@ class ArgumentFuzz {
         }
     }
 
-    private static final ArgumentCodec CODEC = new ArgumentCodec(1024 * 1024, List.of(), value -> false, List.of());
+    private static final TaskCodec CODEC = new TaskCodec(1024 * 1024, List.of(), value -> false, List.of());
     private static final TaskDefinition BOOK = Tasks.of(Desk.class, "book");
 
     @DictionaryEntries({

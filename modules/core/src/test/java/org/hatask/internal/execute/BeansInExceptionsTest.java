@@ -82,7 +82,7 @@ class BeansInExceptionsTest {
 
     private final GenericApplicationContext parent = new GenericApplicationContext();
     private final GenericApplicationContext context = new GenericApplicationContext(parent);
-    private ArgumentCodec codec;
+    private TaskCodec codec;
 
     @BeforeEach
     void start() {
@@ -101,7 +101,7 @@ class BeansInExceptionsTest {
         context.registerBean("map", Map.class, () -> new HashMap<>(Map.of("apiKey", SECRET)));
         context.registerBean("proxy", Object.class, () -> new ProxyFactory(new Service()).getProxy());
         context.refresh();
-        codec = new ArgumentCodec(1024 * 1024, List.of(), context.getBean(KnownBeans.class)::contains, List.of());
+        codec = new TaskCodec(1024 * 1024, List.of(), context.getBean(KnownBeans.class)::contains, List.of());
     }
 
     @AfterEach

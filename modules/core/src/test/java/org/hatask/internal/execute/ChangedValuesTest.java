@@ -69,7 +69,7 @@ class ChangedValuesTest {
     }
 
     private final List<TaskMigration> migrations = new ArrayList<>();
-    private final ArgumentCodec codec = new ArgumentCodec(1024 * 1024, List.of(), value -> false, migrations);
+    private final TaskCodec codec = new TaskCodec(1024 * 1024, List.of(), value -> false, migrations);
 
     @Test
     void parametersAreMatchedByNameAndThenByPosition() {

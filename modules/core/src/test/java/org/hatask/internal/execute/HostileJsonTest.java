@@ -25,7 +25,7 @@ class HostileJsonTest {
 
     private static final int MAX_MESSAGE = 1024 * 1024;
 
-    private final ArgumentCodec codec = new ArgumentCodec(MAX_MESSAGE, List.of(), value -> false, List.of());
+    private final TaskCodec codec = new TaskCodec(MAX_MESSAGE, List.of(), value -> false, List.of());
 
     record Leaf(String name, int count) {}
 

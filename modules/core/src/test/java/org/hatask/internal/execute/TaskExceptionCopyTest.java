@@ -28,7 +28,7 @@ class TaskExceptionCopyTest {
         public void run() {}
     }
 
-    private final ArgumentCodec codec = new ArgumentCodec(1024 * 1024, List.of(), value -> false, List.of());
+    private final TaskCodec codec = new TaskCodec(1024 * 1024, List.of(), value -> false, List.of());
     private final TaskDefinition outer = Tasks.of(Outer.class, "run");
 
     static List<TaskException> exceptions() {

@@ -13,7 +13,7 @@ public final class Tasks {
     public static final TaskDefaults DEFAULTS = new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1));
 
     /** A codec with the default message size. */
-    public static final ArgumentCodec CODEC = new ArgumentCodec(16 * 1024 * 1024, List.of(), value -> false, List.of());
+    public static final TaskCodec CODEC = new TaskCodec(16 * 1024 * 1024, List.of(), value -> false, List.of());
 
     private Tasks() {}
 

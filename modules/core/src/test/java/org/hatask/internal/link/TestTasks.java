@@ -27,13 +27,13 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.BalanceSettings;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.FlowSettings;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RetrySettings;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
@@ -134,7 +134,7 @@ final class TestTasks {
     }
 
     /** Encodes strings as UTF-8. Reading the result "slow to read" takes a minute, and the value "error in X" makes step X fail. */
-    static final class Codec extends ArgumentCodec {
+    static final class Codec extends TaskCodec {
 
         private static final String LOST = "lost: ";
 

@@ -45,9 +45,9 @@ import org.hatask.internal.durable.worker.TaskSupervisor;
 import org.hatask.internal.durable.worker.TaskWorker;
 import org.hatask.internal.durable.worker.UnreadableTasks;
 import org.hatask.internal.durable.worker.WorkerSettings;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.Signal;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.slf4j.LoggerFactory;
 
@@ -82,7 +82,7 @@ final class DurableRuntime {
     private final boolean isManual;
 
     private final TaskStoreMonitor storeMonitor = new TaskStoreMonitor(Clock.systemUTC());
-    private final ThreadFactory threads = new DaemonThreads("ha-durable-");
+    private final ThreadFactory threads = EngineThreads.numbered("ha-durable-");
     private final List<ScheduledExecutorService> schedulers = new ArrayList<>();
     private final TaskSupervisor supervisor;
     private final PeriodicJob supervisionJob;

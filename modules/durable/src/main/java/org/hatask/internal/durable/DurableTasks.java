@@ -47,9 +47,9 @@ import org.hatask.internal.durable.submit.Transaction;
 import org.hatask.internal.durable.submit.TransactionResult;
 import org.hatask.internal.durable.worker.AttemptJournal;
 import org.hatask.internal.durable.worker.TaskWorker;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.Durations;
@@ -74,7 +74,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     private final Supplier<TaskRegistry> registry;
     private final ClusterState cluster;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final TaskManager manager;
     private final CallerContext callerContext;
     private final SubmissionCheck submissionCheck;
@@ -88,7 +88,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public DurableTasks(
             Supplier<TaskRegistry> registry,
             ClusterState cluster,
-            ArgumentCodec codec,
+            TaskCodec codec,
             TaskManager manager,
             CallerContext callerContext,
             SubmissionCheck submissionCheck) {

@@ -20,9 +20,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.CandidateQueue;
 import org.hatask.internal.coordination.CoordinationProblems;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.SingleThreadLoop;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.supervision.Supervised;
@@ -32,14 +32,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the coordination {@link Store}, in which nodes register as members and elect a master, on ZooKeeper. One
+ * Implements the coordination {@link CoordinationStore}, in which nodes register as members and elect a master, on ZooKeeper. One
  * client holds the session of this node. {@link #start()} never waits for ZooKeeper, and connection attempts
  * are repeated without limit.
  *
  * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards
  * the status, which Curator's connection thread writes.
  */
-public final class ZooKeeperStore implements Store, Coordination, Supervised {
+public final class ZooKeeperStore implements CoordinationStore, Coordination, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
     private static final Duration OUTAGE_REMINDER_INTERVAL = Duration.ofSeconds(60);
@@ -177,7 +177,7 @@ public final class ZooKeeperStore implements Store, Coordination, Supervised {
     }
 
     @Override
-    public void addListener(Store.SessionListener listener) {
+    public void addListener(CoordinationStore.SessionListener listener) {
         listeners.add(listener);
     }
 

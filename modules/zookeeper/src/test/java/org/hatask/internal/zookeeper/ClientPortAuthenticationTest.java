@@ -26,7 +26,7 @@ import org.apache.zookeeper.KeeperException.NoAuthException;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.OpCode;
 import org.apache.zookeeper.ZooKeeper;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.support.Proof;
 import org.hatask.support.process.FreePorts;
@@ -242,7 +242,7 @@ class ClientPortAuthenticationTest {
 
     private static AtomicInteger countInterruptions(TestNode node) {
         AtomicInteger count = new AtomicInteger();
-        node.store.addListener(new Store.SessionListener() {
+        node.store.addListener(new CoordinationStore.SessionListener() {
             @Override
             public void onConnected(StoreSession session) {}
 

@@ -2,7 +2,7 @@ package org.hatask.internal.zookeeper;
 
 import java.time.Duration;
 import org.apache.curator.test.TestingServer;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreConformanceTest;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;
@@ -27,7 +27,7 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     }
 
     @Override
-    protected Store newStore(String nodeId) {
+    protected CoordinationStore newStore(String nodeId) {
         ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
                 "test",
                 server.getConnectString(),
@@ -42,12 +42,12 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     }
 
     @Override
-    protected void close(Store store) {
+    protected void close(CoordinationStore store) {
         ((ZooKeeperStore) store).close();
     }
 
     @Override
-    protected void endSession(Store store) throws Exception {
+    protected void endSession(CoordinationStore store) throws Exception {
         TestZooKeeper.endSession(
                 ((ZooKeeperStore) store).client().getZookeeperClient().getZooKeeper(), server.getConnectString());
     }

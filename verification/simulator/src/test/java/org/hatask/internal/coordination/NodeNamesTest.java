@@ -147,7 +147,7 @@ class NodeNamesTest {
         createCluster(false, ElectionStrategy.OLDEST);
         SimulatedNode first = join("n1");
         SimulatedNode second = join("n2");
-        Store store = first.connection.store();
+        CoordinationStore store = first.connection.store();
         new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
 
         first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())
@@ -170,7 +170,7 @@ class NodeNamesTest {
         createCluster(false, ElectionStrategy.OLDEST);
         SimulatedNode first = join("n1");
         SimulatedNode second = join("n2");
-        Store store = first.connection.store();
+        CoordinationStore store = first.connection.store();
         new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
 
         first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * A process's client of the {@link SimulatedServer}. The client has one connection at a time, which delivers messages in order, late or
  * never. If the connection breaks, the outcome of the pending requests is unknown.
  */
-final class SimulatedClient implements Store, SimulatedConnection {
+final class SimulatedClient implements CoordinationStore, SimulatedConnection {
 
     private static final Duration NEAR = Duration.ofMillis(1);
     private static final Duration FAR = Duration.ofMillis(30);
@@ -96,7 +96,7 @@ final class SimulatedClient implements Store, SimulatedConnection {
     }
 
     @Override
-    public Store store() {
+    public CoordinationStore store() {
         return this;
     }
 

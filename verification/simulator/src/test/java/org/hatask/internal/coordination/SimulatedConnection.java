@@ -3,7 +3,7 @@ package org.hatask.internal.coordination;
 /** A process's connection to a {@link SimulatedStore}, with methods that inject faults. */
 public interface SimulatedConnection {
 
-    Store store();
+    CoordinationStore store();
 
     void start();
 

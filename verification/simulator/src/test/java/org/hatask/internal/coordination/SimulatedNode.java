@@ -123,7 +123,7 @@ final class SimulatedNode implements MastershipListener {
                 state,
                 () -> mutation == Mutation.NO_DECLARATIONS ? SimulatedVersions.FIRST : version,
                 Duration.ZERO);
-        Store store = gate;
+        CoordinationStore store = gate;
         this.membership = new StoreMembership(store, state, () -> socket);
         this.election = new StoreElection(strategy, store, state, this);
         this.groupTasks = new GroupTasks(onPartitionsGained);

@@ -13,8 +13,8 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.OperatorCommandsWatch;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
@@ -35,11 +35,11 @@ final class AbsentNodeCleaner {
     private static final Duration RETENTION = Duration.ofDays(7);
     private static final int MAX_ABSENT = 50;
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState state;
     private final AssignmentWatch assignments;
 
-    AbsentNodeCleaner(Store store, ClusterState state, AssignmentWatch assignments) {
+    AbsentNodeCleaner(CoordinationStore store, ClusterState state, AssignmentWatch assignments) {
         this.store = store;
         this.state = state;
         this.assignments = assignments;

@@ -17,10 +17,10 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordCache;
 import org.hatask.internal.coordination.SingleFlight;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreResponse;
@@ -36,7 +36,7 @@ final class AssignmentWatch {
 
     private static final Duration RESTORE_PAUSE = Duration.ofMillis(100);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final ClusterState state;
@@ -50,7 +50,8 @@ final class AssignmentWatch {
     private int version;
 
     /** Both callbacks are called on the loop. */
-    AssignmentWatch(Store store, ClusterState state, Runnable assignmentChanged, Runnable candidatesChanged) {
+    AssignmentWatch(
+            CoordinationStore store, ClusterState state, Runnable assignmentChanged, Runnable candidatesChanged) {
         this.store = store;
         this.loop = store.loop();
         this.paths = store.paths();

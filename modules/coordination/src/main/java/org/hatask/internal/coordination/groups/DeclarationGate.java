@@ -23,9 +23,9 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.CandidateQueue;
 import org.hatask.internal.coordination.CoordinationProblems;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordCodec;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreMembership;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreRecord;
@@ -56,14 +56,14 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The coordination thread (the {@link Loop}) owns the state.
  */
-public final class DeclarationGate implements Store {
+public final class DeclarationGate implements CoordinationStore {
 
     private static final Logger log = LoggerFactory.getLogger(DeclarationGate.class);
     private static final String PROBLEM_KEY = "declarations";
     private static final int RETRIES_PER_SESSION = 12;
     private static final int CONFLICTS_SHOWN = 10;
 
-    private final Store store;
+    private final CoordinationStore store;
     private final StorePaths paths;
     private final ClusterState state;
     private final Supplier<Placements> placementsSupplier;
@@ -105,7 +105,10 @@ public final class DeclarationGate implements Store {
      * @param connectWait how long {@link #admit()} waits for a connection to the store
      */
     public DeclarationGate(
-            Store store, ClusterState state, Supplier<Placements> placementsSupplier, Duration connectWait) {
+            CoordinationStore store,
+            ClusterState state,
+            Supplier<Placements> placementsSupplier,
+            Duration connectWait) {
         this.connectWait = connectWait;
         this.store = store;
         this.paths = store.paths();

@@ -11,10 +11,10 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordCodec;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
@@ -42,7 +42,7 @@ final class PartitionAssigner {
         FAILED
     }
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Loop loop;
     private final StorePaths paths;
     private final LeaseRenewer lease;
@@ -55,7 +55,7 @@ final class PartitionAssigner {
      * @param leavingGroups returns whether this node has groups and is giving up their partitions
      */
     PartitionAssigner(
-            Store store,
+            CoordinationStore store,
             LeaseRenewer lease,
             AssignmentWatch assignments,
             Mastership clusterMastership,

@@ -10,10 +10,10 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.SingleFlight;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
@@ -39,7 +39,7 @@ final class PartitionOwner {
     /** Completes on entering {@link OwnerState#LEFT}. */
     final CompletableFuture<Void> leaveCompletion = new CompletableFuture<>();
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState cluster;
     private final LeaseRenewer lease;
     private final AssignmentWatch assignments;
@@ -51,7 +51,7 @@ final class PartitionOwner {
      * @param registered called on the loop when this node has become a candidate
      */
     PartitionOwner(
-            Store store,
+            CoordinationStore store,
             ClusterState cluster,
             LeaseRenewer lease,
             AssignmentWatch assignments,

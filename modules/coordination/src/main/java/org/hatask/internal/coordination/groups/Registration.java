@@ -6,8 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
@@ -27,7 +27,7 @@ final class Registration {
         REGISTERED
     }
 
-    private final Store store;
+    private final CoordinationStore store;
     private final Node self;
     private final Runnable onRegistered;
     private Map<String, Integer> groups = Map.of();
@@ -42,7 +42,7 @@ final class Registration {
     /**
      * @param registered called on the loop when the record has been created
      */
-    Registration(Store store, Node self, Runnable registered) {
+    Registration(CoordinationStore store, Node self, Runnable registered) {
         this.store = store;
         this.self = self;
         this.onRegistered = registered;

@@ -10,13 +10,13 @@ import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.LeaseRenewer;
 import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreSession;
 
 /**
- * Manages the masters of groups over a {@link Store}. A group is a set of MASTER tasks with one or more {@link Partition}s, each of which
+ * Manages the masters of groups over a {@link CoordinationStore}. A group is a set of MASTER tasks with one or more {@link Partition}s, each of which
  * has a master apart from the master of the cluster. One record, the {@link Assignment}, names the master of every partition. A node
  * therefore needs one session and one lease for any number of partitions, and the record is only written when something changes.
  *
@@ -28,7 +28,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
 
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
 
-    final Store store;
+    final CoordinationStore store;
     final ClusterState state;
     final AssignmentWatch assignments;
     private final Loop loop;
@@ -45,7 +45,7 @@ public final class StoreGroups implements Mastership, AutoCloseable {
      *     groups still assigns the groups of other nodes
      */
     public StoreGroups(
-            Store store,
+            CoordinationStore store,
             ClusterState state,
             Mastership cluster,
             Supplier<Map<String, Integer>> groups,

@@ -11,10 +11,10 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.CandidateQueue;
 import org.hatask.internal.coordination.ContentsWatcher;
 import org.hatask.internal.coordination.CoordinationProblems;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordQueue;
 import org.hatask.internal.coordination.SingleThreadLoop;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StorePaths;
 import org.hatask.internal.coordination.StoreSession;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Loop}) executes all requests. This object's lock guards the opening and closing of the session, because tests close the session
  * from other threads.
  */
-public final class MemoryStore implements Store, Coordination {
+public final class MemoryStore implements CoordinationStore, Coordination {
 
     /** Sessions do not expire. This value only sets the intervals of the periodic checks. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(1);

@@ -3,7 +3,7 @@ package org.hatask.internal.coordination.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreConformanceTest;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.internal.coordination.StoreWrite;
@@ -14,26 +14,26 @@ class MemoryStoreTest extends StoreConformanceTest {
     private final MemoryServer server = new MemoryServer();
 
     @Override
-    protected Store newStore(String nodeId) {
+    protected CoordinationStore newStore(String nodeId) {
         MemoryStore store = new MemoryStore("test", server);
         store.start();
         return store;
     }
 
     @Override
-    protected void close(Store store) {
+    protected void close(CoordinationStore store) {
         ((MemoryStore) store).close();
     }
 
     @Override
-    protected void endSession(Store store) {
+    protected void endSession(CoordinationStore store) {
         ((MemoryStore) store).endSession();
     }
 
     @Test
     void aDisconnectedStoreHasNoSessionUntilReconnected() throws Exception {
         MemoryStore a = (MemoryStore) connect("a");
-        Store b = connect("b");
+        CoordinationStore b = connect("b");
         StoreSession former = session(a);
         String own = a.paths().members() + "/a";
         write(a, StoreWrite.createEphemeral(own, text("x")));

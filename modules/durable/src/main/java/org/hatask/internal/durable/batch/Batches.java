@@ -23,7 +23,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
-import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +40,7 @@ public final class Batches {
     private final TaskStore tasks;
     private final BatchStore store;
     private final TaskRegistry registry;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final BatchParents parents;
     private final BatchSweeps sweeps;
     private final BatchSteps steps;

@@ -27,8 +27,8 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableTaskException;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
@@ -50,11 +50,10 @@ public final class StoredBatchResult implements BatchResult {
     private final TaskDefinition then;
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
 
     /** @throws CodecException if the argument is corrupt */
-    StoredBatchResult(
-            TaskDefinition then, String argument, TaskStore store, TaskRegistry registry, ArgumentCodec codec) {
+    StoredBatchResult(TaskDefinition then, String argument, TaskStore store, TaskRegistry registry, TaskCodec codec) {
         this.counts = TaskJson.read(argument, Counts.class)
                 .orElseThrow(() -> new CodecException("The stored BatchResult is corrupt.", null));
         this.then = then;

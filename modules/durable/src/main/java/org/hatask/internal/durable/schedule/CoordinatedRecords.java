@@ -17,8 +17,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.RecordCodec;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreResponse;
 import org.hatask.internal.coordination.StoreResponse.ResultCode;
@@ -46,7 +46,7 @@ final class CoordinatedRecords {
     /** How long a gone incarnation is remembered. No record names it any more after a few rounds. */
     private static final Duration RETENTION = Duration.ofMinutes(1);
 
-    private final Store store;
+    private final CoordinationStore store;
     private final ClusterState cluster;
 
     /** The {@code nanoTime} from which an incarnation that is not a member counts as gone. */
@@ -67,7 +67,7 @@ final class CoordinatedRecords {
     record Copies(
             TaskDefinition task, List<@Nullable StoreRecord> records, CoordinatedSchedule schedule, boolean agree) {}
 
-    CoordinatedRecords(Store store, ClusterState cluster) {
+    CoordinatedRecords(CoordinationStore store, ClusterState cluster) {
         this.store = store;
         this.cluster = cluster;
     }

@@ -25,12 +25,12 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Trace;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,7 +51,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private final DurableDependencies dependencies;
     private final InstantSource clock;
     private final CoordinatedRecords records;
-    private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-schedules-"));
+    private final ScheduledExecutorService thread = new GuardedScheduler(1, EngineThreads.numbered("ha-schedules-"));
 
     /** The attempts of this node, until their outcome is stored or another node has taken over. */
     private final Map<TaskDefinition, OwnAttempt> attempts = new ConcurrentHashMap<>();

@@ -10,7 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -43,7 +43,7 @@ public final class ScheduleRuntime {
     public ScheduleRuntime(
             TaskStore store,
             TaskStore reserved,
-            Store coordination,
+            CoordinationStore coordination,
             SchedulingNode node,
             ScheduledExecutorService thread,
             TaskStoreMonitor storeMonitor) {

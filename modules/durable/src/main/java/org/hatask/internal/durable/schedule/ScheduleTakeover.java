@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.execute.TaskDefinition;
 
 /**
@@ -21,7 +21,7 @@ final class ScheduleTakeover {
 
     private final Set<TaskDefinition> takenOver = new HashSet<>();
 
-    ScheduleTakeover(Store coordination, ClusterState cluster) {
+    ScheduleTakeover(CoordinationStore coordination, ClusterState cluster) {
         this.records = new CoordinatedRecords(coordination, cluster);
         this.cluster = cluster;
     }

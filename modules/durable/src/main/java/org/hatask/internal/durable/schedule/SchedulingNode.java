@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 
@@ -21,7 +21,7 @@ import org.hatask.internal.execute.TaskRegistry;
 public record SchedulingNode(
         ClusterState cluster,
         TaskRegistry registry,
-        ArgumentCodec codec,
+        TaskCodec codec,
         List<TaskDefinition> declaredTasks,
         Supplier<String> taskIds,
         Consumer<TaskRecord> onChanged,

@@ -16,7 +16,7 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.OnFailure.Handler;
-import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * @param ids supplies new task ids
  */
 public record FailureHandlers(
-        TaskStore store, TaskRegistry registry, ClusterState cluster, ArgumentCodec codec, Supplier<String> ids) {
+        TaskStore store, TaskRegistry registry, ClusterState cluster, TaskCodec codec, Supplier<String> ids) {
 
     private static final Logger log = LoggerFactory.getLogger(FailureHandlers.class);
 

@@ -10,8 +10,8 @@ import org.hatask.FailedTask;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.UnreadableTaskException;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
@@ -46,13 +46,13 @@ public record FailureSnapshot(
      *
      * @throws CodecException if the JSON is invalid, or this node cannot read the arguments
      */
-    public static FailedTask read(String json, TaskRegistry registry, ArgumentCodec codec) {
+    public static FailedTask read(String json, TaskRegistry registry, TaskCodec codec) {
         return TaskJson.read(json, FailureSnapshot.class)
                 .orElseThrow(() -> new CodecException("The stored description of the failed task cannot be read", null))
                 .toFailedTask(registry, codec);
     }
 
-    private FailedTask toFailedTask(TaskRegistry registry, ArgumentCodec codec) {
+    private FailedTask toFailedTask(TaskRegistry registry, TaskCodec codec) {
 
         return new FailedTask(
                 id,
@@ -69,7 +69,7 @@ public record FailureSnapshot(
                 failedAt);
     }
 
-    private @Nullable List<@Nullable Object> readArguments(TaskRegistry registry, ArgumentCodec codec) {
+    private @Nullable List<@Nullable Object> readArguments(TaskRegistry registry, TaskCodec codec) {
         if (arguments == null) {
             return null;
         }
@@ -79,7 +79,7 @@ public record FailureSnapshot(
     }
 
     /** Returns null for an unreadable exception, because the message still describes the failure. */
-    private @Nullable Throwable readError(TaskRegistry registry, ArgumentCodec codec) {
+    private @Nullable Throwable readError(TaskRegistry registry, TaskCodec codec) {
         TaskDefinition failed = registry.find(task).orElse(null);
         String json = failure.error();
         try {

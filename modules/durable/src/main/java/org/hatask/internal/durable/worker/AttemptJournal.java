@@ -22,11 +22,11 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.submit.Transaction;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskCodec;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.core.NestedRuntimeException;
@@ -48,7 +48,7 @@ public final class AttemptJournal implements Journal {
     private final ChangeWriter writer;
     private final JournalStore store;
     private final OutcomeRules rules;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final AtomicBoolean savedAfterInterrupt = new AtomicBoolean();
     private volatile @Nullable Children staging;
     private volatile @Nullable String traceId;
@@ -66,8 +66,7 @@ public final class AttemptJournal implements Journal {
     private volatile @Nullable RuntimeException writeFailure;
     private volatile @Nullable Throwable failureInTransaction;
 
-    AttemptJournal(
-            ClaimedTask claimed, ChangeWriter writer, JournalStore store, ArgumentCodec codec, OutcomeRules rules) {
+    AttemptJournal(ClaimedTask claimed, ChangeWriter writer, JournalStore store, TaskCodec codec, OutcomeRules rules) {
         this.rules = rules;
         this.stored = SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
         this.claimed = claimed;

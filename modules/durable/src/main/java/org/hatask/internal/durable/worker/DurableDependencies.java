@@ -7,9 +7,9 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.dispatch.TaskStatistics;
-import org.hatask.internal.execute.ArgumentCodec;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskRegistry;
@@ -27,11 +27,11 @@ import org.hatask.internal.node.Engine;
  */
 public record DurableDependencies(
         ClusterState cluster,
-        Store coordination,
+        CoordinationStore coordination,
         Mastership mastership,
         TaskExecutor executor,
         LinkTransport links,
-        ArgumentCodec codec,
+        TaskCodec codec,
         Supplier<TaskRegistry> registry,
         Supplier<Map<String, TaskStatistics.Totals>> directCalls,
         Predicate<TaskDefinition> isScheduleEnabled,

@@ -15,9 +15,9 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableTaskException;
-import org.hatask.internal.execute.ArgumentCodec;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -45,11 +45,11 @@ final class OutcomeRules {
             "The fence rejected the attempt, because the epoch of the master was stale.";
 
     private final TaskStore store;
-    private final ArgumentCodec codec;
+    private final TaskCodec codec;
     private final String incarnation;
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
-    OutcomeRules(TaskStore store, ArgumentCodec codec, String incarnation) {
+    OutcomeRules(TaskStore store, TaskCodec codec, String incarnation) {
         this.incarnation = incarnation;
         this.store = store;
         this.codec = codec;

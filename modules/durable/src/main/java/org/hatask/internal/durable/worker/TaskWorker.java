@@ -27,9 +27,9 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.worker.TaskSignals.Announcement;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -80,8 +80,9 @@ public final class TaskWorker {
     private final Map<TaskDefinition, Announcement> announced = new ConcurrentHashMap<>();
 
     private final ScheduledExecutorService pollerThread =
-            new GuardedScheduler(1, new DaemonThreads("ha-durable-worker-"));
-    private final ScheduledExecutorService tickThread = new GuardedScheduler(1, new DaemonThreads("ha-durable-tick-"));
+            new GuardedScheduler(1, EngineThreads.numbered("ha-durable-worker-"));
+    private final ScheduledExecutorService tickThread =
+            new GuardedScheduler(1, EngineThreads.numbered("ha-durable-tick-"));
     private final PeriodicJob pollJob;
     private final PeriodicJob tickJob;
     private final PeriodicJob shutdownJob;

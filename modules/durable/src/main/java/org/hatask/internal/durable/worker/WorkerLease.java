@@ -8,7 +8,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -41,7 +41,8 @@ public final class WorkerLease {
     private final Duration length;
     private final LongSupplier nanoTime;
     private final Runnable onChanged;
-    private final ScheduledExecutorService thread = new GuardedScheduler(1, new DaemonThreads("ha-durable-lease-"));
+    private final ScheduledExecutorService thread =
+            new GuardedScheduler(1, EngineThreads.numbered("ha-durable-lease-"));
     private int registrations;
     private long renewals;
     private int ticksUntilRenewal;

@@ -21,10 +21,10 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.CandidateQueue;
 import org.hatask.internal.coordination.ContentsWatcher;
 import org.hatask.internal.coordination.CoordinationProblems;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.Loop;
 import org.hatask.internal.coordination.RecordQueue;
 import org.hatask.internal.coordination.SingleThreadLoop;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreContents;
 import org.hatask.internal.coordination.StoreContents.ApplyResult;
 import org.hatask.internal.coordination.StorePaths;
@@ -44,7 +44,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Implements the coordination {@link Store} on a relational database. The nodes use this store to register as members
+ * Implements the coordination {@link CoordinationStore} on a relational database. The nodes use this store to register as members
  * and to elect the master. Its data are <em>records</em>: small values under paths, as in ZooKeeper.
  *
  * <p>All records of a cluster are stored in one row, which is replaced with a compare-and-set on its revision. Every
@@ -59,7 +59,7 @@ import org.slf4j.LoggerFactory;
  * <p>One thread, the {@link Loop}, owns all state. Statements run on a second thread, one at a time and on a connection
  * that only this store uses.
  */
-public final class JdbcCoordinationStore implements Store, Coordination {
+public final class JdbcCoordinationStore implements CoordinationStore, Coordination {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcCoordinationStore.class);
     private static final String PROBLEM_KEY = "database";

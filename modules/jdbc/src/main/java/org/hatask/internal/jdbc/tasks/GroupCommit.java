@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.DaemonThreads;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.spi.StoreUnavailableException;
 
 /**
@@ -50,7 +50,7 @@ final class GroupCommit {
      * @param insert inserts all tasks or none, in bounded time, and returns the stored tasks
      */
     GroupCommit(UnaryOperator<List<TaskRecord>> insert) {
-        this(insert, DaemonThreads.newElasticPool(WRITERS, "ha-durable-submit-"));
+        this(insert, EngineThreads.newElasticPool(WRITERS, "ha-durable-submit-"));
     }
 
     GroupCommit(UnaryOperator<List<TaskRecord>> insert, Executor writers) {

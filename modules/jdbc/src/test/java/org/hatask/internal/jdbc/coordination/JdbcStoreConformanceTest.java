@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.hatask.internal.cluster.Coordination.Connectivity;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreConformanceTest;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreSession;
@@ -75,7 +75,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     @Override
-    protected Store newStore(String nodeId) {
+    protected CoordinationStore newStore(String nodeId) {
         return newStore(nodeId, newPool(dataSource()));
     }
 
@@ -90,12 +90,12 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
     }
 
     @Override
-    protected void close(Store store) {
+    protected void close(CoordinationStore store) {
         ((JdbcCoordinationStore) store).close();
     }
 
     @Override
-    protected void endSession(Store store) {
+    protected void endSession(CoordinationStore store) {
         jdbc.update(
                 "DELETE FROM ha_coordination_session WHERE id = ?",
                 session(store).id());
@@ -120,7 +120,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     @Test
     void aNodeWhoseStatementsHangLosesItsSessionBeforeOthersExpireItAndReportsWhy() throws Exception {
-        Store b = connect("b");
+        CoordinationStore b = connect("b");
         sessionTimeout = SHORT_SESSION;
         AtomicReference<CompletableFuture<Void>> gate = new AtomicReference<>(CompletableFuture.completedFuture(null));
         JdbcCoordinationStore a = newStore("a", newPool(new InterceptedDataSource(dataSource(), () -> gate.get()
@@ -156,7 +156,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         pool.setTransactionIsolation("TRANSACTION_SERIALIZABLE");
         JdbcCoordinationStore a = newStore("a", pool);
         await().until(() -> a.session() != null);
-        Store b = connect("b");
+        CoordinationStore b = connect("b");
         assertThat(write(a, StoreWrite.create(a.paths().members() + "/x", text("")))
                         .isDone())
                 .isTrue();
@@ -185,7 +185,7 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
 
     @Test
     void recordsThatCannotBeReadAreWrittenAnew() throws Exception {
-        Store a = connect("a");
+        CoordinationStore a = connect("a");
         jdbc.update("UPDATE ha_coordination SET revision = 7, records = 'junk' WHERE cluster = ?", cluster);
         assertThat(read(a, a.paths().root())).isNull();
         assertThat(session(a)

@@ -9,7 +9,7 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
-import org.hatask.internal.coordination.Store;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreSession;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;
@@ -57,7 +57,7 @@ class StatementErrorTest {
     @ExtendWith(OutputCaptureExtension.class)
     void exceptionInAStepOnTheLoopIsLogged(CapturedOutput output) {
         try (JdbcCoordinationStore store = newStore()) {
-            store.addListener(new Store.SessionListener() {
+            store.addListener(new CoordinationStore.SessionListener() {
                 @Override
                 public void onConnected(StoreSession session) {
                     throw new IllegalStateException("injected");
@@ -73,7 +73,7 @@ class StatementErrorTest {
     @Test
     void errorInAStepOnTheLoopFailsTheCheck() throws Exception {
         try (JdbcCoordinationStore store = newStore()) {
-            store.addListener(new Store.SessionListener() {
+            store.addListener(new CoordinationStore.SessionListener() {
                 @Override
                 public void onConnected(StoreSession session) {
                     throw new OutOfMemoryError("injected");

@@ -15,7 +15,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.DaemonThreads;
+import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.spi.StoreUnavailableException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -26,7 +26,7 @@ class GroupCommitTest {
     private final List<List<String>> statements = new CopyOnWriteArrayList<>();
     private final List<Thread> submitters = new CopyOnWriteArrayList<>();
 
-    private final Executor writers = DaemonThreads.newElasticPool(GroupCommit.WRITERS, "writer-");
+    private final Executor writers = EngineThreads.newElasticPool(GroupCommit.WRITERS, "writer-");
     private volatile boolean outOfThreads;
 
     private final GroupCommit commit = new GroupCommit(this::insert, work -> {

@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.SimulatedConnection;
 import org.hatask.internal.coordination.SimulatedProcess;
 import org.hatask.internal.coordination.SimulatedStore;
 import org.hatask.internal.coordination.Simulation;
-import org.hatask.internal.coordination.Store;
 import org.hatask.internal.coordination.StoreContents;
 import org.hatask.internal.coordination.StoreRecord;
 import org.hatask.internal.coordination.StoreResponse;
@@ -285,7 +285,7 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         }
 
         @Override
-        public Store store() {
+        public CoordinationStore store() {
             return store;
         }
 

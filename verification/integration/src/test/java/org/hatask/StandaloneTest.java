@@ -46,7 +46,7 @@ import org.springframework.test.context.MergedContextConfiguration;
 
 /** Checks that a {@link SpringBootTest} without cluster settings runs as a single-node cluster. */
 @Timeout(120)
-class LoneNodeTest {
+class StandaloneTest {
 
     static class Shop {
 

@@ -34,9 +34,9 @@ import org.slf4j.LoggerFactory;
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
  * {@link StateFormat} writes the <em>state</em> of an object, which is the values of its fields, as JSON. Thread-safe.
  */
-public class ArgumentCodec {
+public class TaskCodec {
 
-    private static final Logger log = LoggerFactory.getLogger(ArgumentCodec.class);
+    private static final Logger log = LoggerFactory.getLogger(TaskCodec.class);
 
     /** The bytes of a message that are reserved for names, the task's method signature and authentication. */
     private static final int ENVELOPE_BYTES = 16 * 1024;
@@ -68,7 +68,7 @@ public class ArgumentCodec {
      * @param beans the beans, which are omitted from exceptions and provide the mappings of JPA entities
      * @param migrations iterated only when a value cannot be read
      */
-    public ArgumentCodec(
+    public TaskCodec(
             int maxMessageSize,
             Collection<String> packages,
             ApplicationBeans beans,

@@ -50,7 +50,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Tests the threads and the declarations of {@link MasterOnly} beans, on a node with {@code ha.enabled=false}. */
 @EachGeneration
 @Timeout(120)
-class MasterOnlyLoneNodeTest {
+class MasterOnlyStandaloneTest {
 
     private static final String SHORT_TIMEOUT = "spring.lifecycle.timeout-per-shutdown-phase=1s";
 

@@ -11,13 +11,14 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.EngineThreads;
 
 /**
  * Owns the threads that run attempts, and the pools that limit how many of them run. All pools share the same threads.
  * Each source of attempts (this node, another node or the task store) and each {@linkplain Nesting depth} has its own
  * pool, so that none can starve another. Thread-safe.
  */
-final class TaskThreads {
+final class TaskPools {
 
     /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
     static final int MAX_SHALLOW_DEPTH = 4;
@@ -43,7 +44,7 @@ final class TaskThreads {
     private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
     private boolean closed;
 
-    TaskThreads(ExecutorSettings settings) {
+    TaskPools(ExecutorSettings settings) {
         this.settings = settings;
         boolean virtual = settings.virtualThreads();
         // Virtual threads are cheap to create, so they are not reused.
@@ -53,7 +54,7 @@ final class TaskThreads {
                 virtual ? 0 : IDLE_TIMEOUT.toSeconds(),
                 TimeUnit.SECONDS,
                 new SynchronousQueue<>(),
-                virtual ? virtualThreads() : new DaemonThreads(THREAD_NAME_PREFIX));
+                virtual ? virtualThreads() : EngineThreads.numbered(THREAD_NAME_PREFIX));
     }
 
     /**

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class ArgumentCodecTest {
+class TaskCodecTest {
 
     record Trade(String id, Instant at, List<Long> parts) {}
 
@@ -37,7 +37,7 @@ class ArgumentCodecTest {
         public void nothing() {}
     }
 
-    private final ArgumentCodec codec = new ArgumentCodec(1024 * 1024, List.of(), value -> false, List.of());
+    private final TaskCodec codec = new TaskCodec(1024 * 1024, List.of(), value -> false, List.of());
     private final TaskDefinition book = Tasks.of(Desk.class, "book");
     private final TaskDefinition note = Tasks.of(Desk.class, "note");
     private final TaskDefinition nothing = Tasks.of(Desk.class, "nothing");

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Callbacks run on any thread unless a method specifies otherwise. Responses are futures, which callers continue on the
  * {@link #loop()}.
  */
-public interface Store {
+public interface CoordinationStore {
 
     /** Returns the name of the store for messages, such as {@code ZooKeeper}. */
     String name();
