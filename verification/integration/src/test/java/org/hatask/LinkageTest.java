@@ -18,7 +18,7 @@ class LinkageTest {
 
         // These tests run without Kotlin, which only one class may use. OtherVersionsIT checks that class with Kotlin.
         missing.removeIf(
-                reference -> reference.matches("kotlinx?\\.\\S+, in org/hatask/internal/execute/Coroutines(\\$1)?"));
+                reference -> reference.matches("kotlinx?\\.\\S+, in org/hatask/internal/definition/Coroutines(\\$1)?"));
         assertThat(missing).isEmpty();
     }
 }

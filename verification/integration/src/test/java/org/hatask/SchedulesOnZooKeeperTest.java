@@ -14,7 +14,7 @@ import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.CoordinationStore;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.durable.model.KeyHash;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.zookeeper.ZooKeeperProxy;

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.hatask.internal.link.LinkServer;
+import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -203,7 +203,7 @@ class StandaloneTest {
             assertThat(directory).isEmptyDirectory();
             assertThatExceptionOfType(ConnectException.class)
                     .isThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), PORT).close());
-            URI link = URI.create("http://127.0.0.1:" + environment.getProperty("local.server.port") + LinkServer.PATH);
+            URI link = URI.create("http://127.0.0.1:" + environment.getProperty("local.server.port") + Handshake.PATH);
             assertThat(HttpClient.newHttpClient()
                             .send(HttpRequest.newBuilder(link).build(), HttpResponse.BodyHandlers.discarding())
                             .statusCode())

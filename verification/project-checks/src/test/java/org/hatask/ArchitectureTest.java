@@ -1,21 +1,20 @@
 package org.hatask;
 
-import static com.tngtech.archunit.base.DescribedPredicate.alwaysTrue;
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 
@@ -39,36 +38,30 @@ class ArchitectureTest {
             slices().matching(INTERNAL + "(*)..").should().beFreeOfCycles();
 
     @ArchTest
-    static final ArchRule packagesOfTheCoreDependInOneDirection = layeredArchitecture()
-            .consideringOnlyDependenciesInLayers()
-            .layer("lifecycle")
-            .definedBy(INTERNAL + "lifecycle")
-            .layer("dispatch")
-            .definedBy(INTERNAL + "dispatch")
-            .layer("link")
-            .definedBy(INTERNAL + "link")
-            .layer("failure")
-            .definedBy(INTERNAL + "failure")
-            .layer("execute")
-            .definedBy(INTERNAL + "execute")
-            .layer("tracing")
-            .definedBy(INTERNAL + "tracing")
-            .layer("masteronly")
-            .definedBy(INTERNAL + "masteronly")
-            .whereLayer("lifecycle")
-            .mayOnlyAccessLayers("link", "failure", "execute", "masteronly")
-            .whereLayer("dispatch")
-            .mayOnlyAccessLayers("link", "failure", "execute", "masteronly")
-            .whereLayer("masteronly")
-            .mayOnlyAccessLayers("execute")
-            .whereLayer("link")
-            .mayOnlyAccessLayers("failure", "execute")
-            .whereLayer("failure")
-            .mayOnlyAccessLayers("execute")
-            .whereLayer("tracing")
-            .mayOnlyAccessLayers("execute")
-            .whereLayer("execute")
-            .mayNotAccessAnyLayer();
+    static void packagesOfTheCoreDependInOneDirection(JavaClasses classes) {
+        Map<String, List<String>> mayUse = Map.ofEntries(
+                Map.entry("definition", List.of()),
+                Map.entry("context", List.of("definition")),
+                Map.entry("execute", List.of("definition", "context")),
+                Map.entry("tracing", List.of("definition", "context", "execute")),
+                Map.entry("health", List.of("definition", "execute")),
+                Map.entry("masteronly", List.of("definition", "execute")),
+                Map.entry("link", List.of("definition", "execute", "health")),
+                Map.entry("balance", List.of("definition", "execute", "link")),
+                Map.entry("dispatch", List.of("definition", "execute", "health", "link", "balance")),
+                Map.entry("intercept", List.of("definition", "context", "execute", "dispatch")),
+                Map.entry("lifecycle", List.of("definition", "execute", "health", "link", "masteronly")));
+        mayUse.forEach((user, allowed) -> noClasses()
+                .that()
+                .resideInAPackage(INTERNAL + user + "..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(mayUse.keySet().stream()
+                        .filter(other -> !other.equals(user) && !allowed.contains(other))
+                        .map(other -> INTERNAL + other + "..")
+                        .toArray(String[]::new))
+                .check(classes));
+    }
 
     /** Other packages use the interfaces in the package {@code cluster}. */
     @ArchTest
@@ -87,10 +80,9 @@ class ArchitectureTest {
 
     /** The one exception is that the task store hands out the stores of batches and schedules, which share its connections. */
     @ArchTest
-    static final ArchRule packagesOfDurableTasksHaveNoCycles = slices().matching(INTERNAL + "(**)")
+    static final ArchRule subpackagesHaveNoCycles = slices().matching(INTERNAL + "(**)")
             .should()
             .beFreeOfCycles()
-            .ignoreDependency(resideOutsideOfPackage(INTERNAL + "durable.."), alwaysTrue())
             .ignoreDependency(simpleName("TaskStore"), simpleName("BatchStore").or(simpleName("ScheduleStore")));
 
     /** To the worker, a child of a batch and a run of a schedule are ordinary tasks. */
@@ -127,7 +119,7 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyTheConsoleAndTheUserContextUseSpringSecurity =
-            onlyUsedBy(List.of("console", "security", "autoconfigure"), "org.springframework.security..");
+            onlyUsedBy(List.of("console", "context", "autoconfigure"), "org.springframework.security..");
 
     @ArchTest
     static final ArchRule onlyTheAutoConfigurationHasConfigurationClasses = noClasses()

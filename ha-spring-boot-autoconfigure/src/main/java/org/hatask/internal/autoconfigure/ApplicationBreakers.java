@@ -5,7 +5,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.lang.reflect.Proxy;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.hatask.internal.failure.NodeBreakers;
+import org.hatask.internal.health.NodeBreakers;
 import org.springframework.aop.support.AopUtils;
 
 /**

@@ -1,9 +1,9 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.link.MemoryNetwork;
+import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;

@@ -3,7 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
-import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.link.protocol.ClusterKeys;
 
 /**
  * Finds the cluster key, the shared secret with which nodes authenticate each other. The key comes from

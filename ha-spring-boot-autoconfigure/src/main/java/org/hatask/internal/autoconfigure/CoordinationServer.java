@@ -4,7 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.hatask.internal.link.ClusterKeys;
+import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.supervision.Supervised;

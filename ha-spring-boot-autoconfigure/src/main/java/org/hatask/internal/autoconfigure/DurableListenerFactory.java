@@ -2,9 +2,9 @@ package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
 import org.hatask.HaTask;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.DurableEventListener;
 import org.hatask.internal.durable.TaskManager;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;

@@ -1,9 +1,9 @@
 package org.hatask.internal.autoconfigure;
 
 import org.hatask.HaException;
-import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.coordination.memory.MemoryStore;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.node.NodeIdentity;
 import org.jspecify.annotations.Nullable;

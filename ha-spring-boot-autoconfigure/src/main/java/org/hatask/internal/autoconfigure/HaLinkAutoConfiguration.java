@@ -1,8 +1,8 @@
 package org.hatask.internal.autoconfigure;
 
 import jakarta.websocket.server.ServerContainer;
-import org.hatask.internal.link.LinkServer;
-import org.hatask.internal.link.ReactiveLinkServer;
+import org.hatask.internal.link.websocket.LinkServer;
+import org.hatask.internal.link.websocket.ReactiveLinkServer;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.LinkClosing;
 import org.hatask.internal.node.LinkServerAdapter;

@@ -1,7 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
-import org.hatask.internal.dispatch.CandidateSupplier;
-import org.hatask.internal.dispatch.TaskLoadBalancer;
+import org.hatask.internal.balance.CandidateSupplier;
+import org.hatask.internal.balance.TaskLoadBalancer;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;

@@ -8,7 +8,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
-import org.hatask.internal.link.LinkServer;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.websocket.LinkServer;
 import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.LinkServerAdapter;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +47,7 @@ final class ServletLinks extends FilterRegistrationBean<LinkServer> implements L
                 .toList();
         this.needsServlet = prefixes.isEmpty();
         this.prefix = prefixes.isEmpty() || prefixes.contains("") ? "" : prefixes.get(0);
-        addUrlPatterns(prefix + LinkServer.PATH);
+        addUrlPatterns(prefix + Handshake.PATH);
         // A link authenticates itself, so the application's security rules need no exception for links.
         setOrder(HIGHEST_PRECEDENCE);
     }
@@ -55,7 +56,7 @@ final class ServletLinks extends FilterRegistrationBean<LinkServer> implements L
     protected FilterRegistration.Dynamic addRegistration(String description, ServletContext container) {
         if (needsServlet) {
             var registration = container.addServlet("haLinkServlet", new Placeholder());
-            registration.addMapping(LinkServer.PATH);
+            registration.addMapping(Handshake.PATH);
             registration.setAsyncSupported(true);
         }
         return super.addRegistration(description, container);

@@ -1,8 +1,8 @@
 package org.hatask.internal.autoconfigure;
 
 import java.lang.reflect.Method;
-import org.hatask.internal.execute.KotlinFunctions;
-import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.generate.GenerationContext;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;

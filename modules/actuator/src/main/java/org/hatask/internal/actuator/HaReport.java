@@ -16,8 +16,8 @@ import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
-import org.hatask.internal.failure.SickTask;
-import org.hatask.internal.link.NodeReport.RunningTask;
+import org.hatask.internal.health.SickTask;
+import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.jspecify.annotations.Nullable;
 

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Set;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.Rates;
 import org.hatask.internal.durable.flow.LimitStatus;
 import org.hatask.internal.durable.model.LimitOverride;
-import org.hatask.internal.execute.Rates;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -9,13 +9,13 @@ import java.util.function.Supplier;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.TaskRegistry;
-import org.hatask.internal.failure.NodeCondition;
-import org.hatask.internal.failure.NodeHealth;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.health.NodeCondition;
+import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
-import org.hatask.internal.link.NodeReport;
-import org.hatask.internal.link.NodeReport.RunningTask;
+import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.jspecify.annotations.Nullable;
 
 /**

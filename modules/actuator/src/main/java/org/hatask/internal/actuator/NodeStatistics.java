@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.TaskStatistics;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.masteronly.ComponentStatus;
 import org.jspecify.annotations.Nullable;
 

@@ -7,8 +7,8 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.function.Supplier;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.failure.NodeHealth;
-import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.health.NodeHealth;
+import org.hatask.internal.health.StuckTaskWatchdog;
 
 /**
  * Meters for this node's running, queued and stuck attempts, and for its retry budget. An attempt is one try to execute

@@ -18,10 +18,10 @@ import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.failure.NodeHealthGate;
+import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.link.LinkInfo;
-import org.hatask.internal.link.NodeReport;
 import org.hatask.internal.link.ReportListener;
+import org.hatask.internal.link.protocol.NodeReport;
 
 /**
  * Meters for the health of each member of the cluster (a peer) and for this node's link, or connection, to that member.

@@ -27,6 +27,7 @@ final class StackTraceCodec {
             "org.hatask.internal.codec.",
             "org.hatask.internal.execute.",
             "org.hatask.internal.dispatch.",
+            "org.hatask.internal.intercept.",
             "org.hatask.internal.link.");
 
     private static final String NODE_SEPARATOR = "//";

@@ -22,6 +22,14 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.coordination.commands.StoreCommandHandler;
+import org.hatask.internal.coordination.election.StoreElection;
+import org.hatask.internal.coordination.membership.StoreMembership;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.slf4j.LoggerFactory;
 
 /** A test node in this process, on any store: a session, a membership and optionally an election. */

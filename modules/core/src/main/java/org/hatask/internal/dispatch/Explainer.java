@@ -9,11 +9,14 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import org.hatask.OffRole;
 import org.hatask.Role;
+import org.hatask.internal.balance.NodeChooser;
+import org.hatask.internal.balance.Ranking;
+import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.failure.NodeCondition;
-import org.hatask.internal.failure.NodeHealthGate;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.health.NodeCondition;
+import org.hatask.internal.health.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,6 +3,7 @@ package org.hatask.internal.dispatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;

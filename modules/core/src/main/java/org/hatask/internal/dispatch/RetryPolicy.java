@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.hatask.RemoteTaskException;
 import org.hatask.SnoozeException;
+import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.RetrySettings;
 import org.hatask.internal.text.Durations;
 
 /** Decides whether a failed attempt is retried, and after which pause. Immutable. */

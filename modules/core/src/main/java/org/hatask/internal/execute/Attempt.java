@@ -1,6 +1,7 @@
 package org.hatask.internal.execute;
 
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
 
 /**
  * One try to execute a call on one node. A call is one invocation of a task, and has several attempts if it is retried.
@@ -12,7 +13,7 @@ import org.hatask.internal.cluster.Partition;
  * @param epoch the epoch (the number of the mastership) under which a {@code MASTER} task runs; 0 for other tasks
  * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}
  * @param callerNode the id of the calling node
- * @param callerContext the result of {@link CallerContext#capture} on the caller's thread; may be empty
+ * @param callerContext the result of {@code CallerContext.capture} on the caller's thread; may be empty
  * @param trace the trace to which the attempt belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
  * @param keys the keys that determine the order of a direct call

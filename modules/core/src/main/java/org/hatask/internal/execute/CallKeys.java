@@ -3,6 +3,7 @@ package org.hatask.internal.execute;
 import java.util.List;
 import java.util.Objects;
 import org.hatask.TaskContext;
+import org.hatask.internal.definition.TaskDefinition;
 
 /**
  * The keys that determine the order of a direct call. They are sent beside the arguments, because the master must queue a
@@ -27,7 +28,7 @@ public record CallKeys(String own, String enclosing) {
         return own.isEmpty() && enclosing.isEmpty() ? NONE : new CallKeys(own, enclosing);
     }
 
-    /** Returns the name of the call's queue in {@link KeyQueues}. Tasks with the same limit name share the queue of a key. */
+    /** Returns the name of the call's queue in {@code KeyQueues}. Tasks with the same limit name share the queue of a key. */
     public String queue(TaskDefinition orderedTask) {
         return Integer.toHexString(Objects.requireNonNull(orderedTask.flow().limit())
                         .name()

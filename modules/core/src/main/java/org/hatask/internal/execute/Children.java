@@ -1,6 +1,7 @@
 package org.hatask.internal.execute;
 
 import org.hatask.TaskContext;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

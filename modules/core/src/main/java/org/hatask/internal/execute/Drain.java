@@ -9,6 +9,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;

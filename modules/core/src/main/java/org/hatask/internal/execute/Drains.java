@@ -11,6 +11,7 @@ import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
 import org.hatask.internal.execute.TaskObserver.RunObserver;

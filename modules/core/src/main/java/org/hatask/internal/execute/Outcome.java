@@ -14,6 +14,7 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.SnoozeException;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;

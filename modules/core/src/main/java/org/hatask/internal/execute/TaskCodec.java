@@ -24,6 +24,8 @@ import org.hatask.internal.codec.ApplicationBeans;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.StateFormat.Layout;
 import org.hatask.internal.codec.ValueCodecException;
+import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.spi.TaskMigration;
 import org.hatask.spi.TaskMigration.Kind;
 import org.jspecify.annotations.Nullable;

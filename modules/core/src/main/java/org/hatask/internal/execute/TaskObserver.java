@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.util.List;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,6 +6,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.internal.codec.Supertypes;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** Runs directly inside the transaction advice of a task, where the return value is known and the transaction is still open. */

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

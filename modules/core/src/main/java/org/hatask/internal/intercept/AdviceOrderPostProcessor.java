@@ -1,6 +1,5 @@
 package org.hatask.internal.intercept;
 
-import org.hatask.internal.dispatch.HaTaskInterceptor;
 import org.hatask.internal.execute.NestedRetryGuard;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;

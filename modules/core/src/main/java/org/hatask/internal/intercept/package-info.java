@@ -1,5 +1,6 @@
 /**
  * Finds the tasks in the application's beans, adds the interceptor to these beans, and warns about the caches they use.
+ * The interceptor checks the caller, and passes a call to the dispatcher or to the durable tasks.
  */
 @NullMarked
 package org.hatask.internal.intercept;

@@ -16,7 +16,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.CrashWitnesses;
+import org.hatask.internal.coordination.membership.CrashWitnesses;
 import org.hatask.internal.link.LinkTransport;
 import org.jspecify.annotations.Nullable;
 

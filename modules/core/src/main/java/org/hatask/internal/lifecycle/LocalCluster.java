@@ -14,7 +14,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.BalanceSettings;
+import org.hatask.internal.definition.BalanceSettings;
 import org.jspecify.annotations.Nullable;
 
 /**

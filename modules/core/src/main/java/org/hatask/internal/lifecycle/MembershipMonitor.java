@@ -9,7 +9,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.coordination.CoordinationStore;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.link.LinkInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * @param group the key that identifies one client: an IPv4 address, or the /64 prefix of an IPv6 address, because one
  *     client usually controls a whole prefix
  */
-record ClientAddress(String text, String group) {
+public record ClientAddress(String text, String group) {
 
     private static final Pattern IPV4 = Pattern.compile("[0-9]{1,3}(\\.[0-9]{1,3}){3}");
     private static final Pattern IPV6 = Pattern.compile("\\[?([0-9A-Fa-f:.]{2,45})(%[0-9A-Za-z]{1,16})?]?");
     private static final ClientAddress UNREADABLE = new ClientAddress("an unreadable address", "");
 
-    static ClientAddress of(@Nullable String remote) {
+    public static ClientAddress of(@Nullable String remote) {
         if (remote == null) {
             return UNREADABLE;
         }

@@ -17,7 +17,7 @@ interface Connector {
      *
      * @param uri the WebSocket address of the peer
      * @param tls the settings for a {@code wss} address
-     * @param greeting the first handshake message, sent as {@link Handshake#HEADER}
+     * @param greeting the first handshake message, sent as {@code Handshake.HEADER}
      * @param endpoint receives the events of the connection
      * @throws ExecutionException if connecting fails; {@link DialError} classifies the cause
      * @throws RefusedException if no process listens at the address

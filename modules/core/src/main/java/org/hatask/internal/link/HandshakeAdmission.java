@@ -10,7 +10,7 @@ import java.util.Set;
  * Protects a node from clients that open connections but never authenticate: limits the number of concurrent handshakes
  * and rejects replayed greetings.
  *
- * <p>The greeting, the first message of the {@link Handshake}, is part of the upgrade request and is verified first, so
+ * <p>The greeting, the first message of the {@code Handshake}, is part of the upgrade request and is verified first, so
  * a client without the cluster key gets here only by replaying a recorded greeting. The monitor of this object guards
  * all state.
  */

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 

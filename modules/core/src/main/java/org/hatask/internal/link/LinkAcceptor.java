@@ -7,6 +7,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class
  * owns the {@code ha-link-close} threads, because closing a session blocks in servlet containers.
  */
-final class LinkAcceptor {
+public final class LinkAcceptor {
 
     private static final Logger log = LoggerFactory.getLogger(LinkAcceptor.class);
 
@@ -49,7 +51,7 @@ final class LinkAcceptor {
         return LinkDialler.linkUri(identity.self().get().uri());
     }
 
-    ExecutorService closers() {
+    public ExecutorService closers() {
         return closers;
     }
 
@@ -63,7 +65,7 @@ final class LinkAcceptor {
      * @param greeting the value of {@link Handshake#HEADER}
      * @param secured whether the connection uses TLS that terminates in this process
      */
-    AcceptedEndpoint accept(ClientAddress client, @Nullable String greeting, boolean secured)
+    public AcceptedEndpoint accept(ClientAddress client, @Nullable String greeting, boolean secured)
             throws UpgradeRefusedException {
         if (stopped) {
             throw UpgradeRefusedException.stopping();
@@ -132,7 +134,7 @@ final class LinkAcceptor {
     }
 
     /** The accepting side of a connection. */
-    final class AcceptedEndpoint extends LinkEndpoint {
+    public final class AcceptedEndpoint extends LinkEndpoint {
 
         private final Handshake.Acceptor handshake;
         private final ClientAddress client;
@@ -162,7 +164,7 @@ final class LinkAcceptor {
         }
 
         /** Frees the handshake slot. Idempotent. A server calls this method if the upgrade fails. */
-        void release() {
+        public void release() {
             if (handshakes.remove(this)) {
                 admission.release();
             }

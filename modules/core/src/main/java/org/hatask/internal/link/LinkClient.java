@@ -22,6 +22,8 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.TrustManager;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Handshake;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,7 +97,7 @@ final class LinkClient implements Connector {
             throws InterruptedException, ExecutionException, RefusedException {
         HttpClient client = client(uri.getScheme(), tls);
         CompletableFuture<WebSocket> opening = client.newWebSocketBuilder()
-                .subprotocols(LinkServer.SUBPROTOCOL)
+                .subprotocols(Handshake.SUBPROTOCOL)
                 .header(Handshake.HEADER, greeting)
                 .connectTimeout(connectTimeout)
                 .buildAsync(uri, new SocketListener(endpoint));

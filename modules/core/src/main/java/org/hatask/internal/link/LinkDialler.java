@@ -16,9 +16,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.Handshake.PeerId;
 import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.hatask.internal.link.PeerLinks.DialFailure;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.text.Durations;
@@ -81,7 +83,7 @@ final class LinkDialler {
             throw new IllegalArgumentException("the address of a node must start with http: or https:");
         }
         // http becomes ws, and https becomes wss.
-        return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + LinkServer.PATH);
+        return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + Handshake.PATH);
     }
 
     /** Returns whether this node opens links and the target accepts links. */

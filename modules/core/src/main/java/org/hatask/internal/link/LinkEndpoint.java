@@ -1,8 +1,11 @@
 package org.hatask.internal.link;
 
 import java.nio.ByteBuffer;
-import org.hatask.internal.link.Handshake.FailedException;
-import org.hatask.internal.link.MessageAssembler.TooLargeException;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.Handshake.FailedException;
+import org.hatask.internal.link.protocol.MessageAssembler;
+import org.hatask.internal.link.protocol.MessageAssembler.TooLargeException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -15,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * <p>The reading thread delivers the parts of messages in order. The link timer may call {@link #abandon}, and any
  * thread may call {@link #onClose}. The monitor of this object guards the wire and the flags.
  */
-abstract class LinkEndpoint {
+public abstract class LinkEndpoint {
 
     private static final Logger log = LoggerFactory.getLogger(LinkEndpoint.class);
 
@@ -37,7 +40,7 @@ abstract class LinkEndpoint {
     abstract void onHandshakeFailed(String reason);
 
     /** Starts the handshake on the opened socket. */
-    final void onOpen(Wire created) {
+    public final void onOpen(Wire created) {
         boolean tooLate;
         synchronized (this) {
             wire = created;
@@ -59,7 +62,7 @@ abstract class LinkEndpoint {
      *
      * @param last whether this part completes the message
      */
-    final void onBinary(ByteBuffer part, boolean last) {
+    public final void onBinary(ByteBuffer part, boolean last) {
         Link establishedLink = link;
         try {
             if (establishedLink != null) {
@@ -84,7 +87,7 @@ abstract class LinkEndpoint {
     }
 
     /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
-    final void onText() {
+    public final void onText() {
         reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
         closeAfterInvalidMessage(CloseCode.CANNOT_ACCEPT, "a text message");
     }
@@ -153,7 +156,7 @@ abstract class LinkEndpoint {
      *
      * @param code the WebSocket status code that the peer sent
      */
-    final void onClose(int code) {
+    public final void onClose(int code) {
         Link establishedLink;
         boolean interruptsHandshake;
         synchronized (this) {
@@ -177,7 +180,7 @@ abstract class LinkEndpoint {
     }
 
     /** Logs a socket error. If the error ends the connection, {@link #onClose} is called as well. */
-    final void onError(Throwable problem) {
+    public final void onError(Throwable problem) {
         log.debug("Error on a link connection: {}", problem.toString());
     }
 }

@@ -1,6 +1,7 @@
 package org.hatask.internal.link;
 
 import java.time.Instant;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,7 @@
 package org.hatask.internal.link;
 
-import org.hatask.internal.execute.FairShares;
+import org.hatask.internal.execute.pool.FairShares;
+import org.hatask.internal.link.protocol.Handshake;
 
 /**
  * Limits the memory that this node uses for its peers, the other nodes that it is connected to: partly received frames,

@@ -17,8 +17,13 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.link.Handshake.LocalIdentity;
-import org.hatask.internal.link.Handshake.PeerId;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake.LocalIdentity;
+import org.hatask.internal.link.protocol.Handshake.PeerId;
+import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.protocol.Signal;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
@@ -139,7 +144,7 @@ public final class LinkTransport implements AutoCloseable {
         servedCalls.expire(now);
     }
 
-    LinkAcceptor acceptor() {
+    public LinkAcceptor acceptor() {
         return acceptor;
     }
 

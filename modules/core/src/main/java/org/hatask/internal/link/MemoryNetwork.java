@@ -3,6 +3,7 @@ package org.hatask.internal.link;
 import java.net.URI;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.link.protocol.ClusterKeys;
 
 /**
  * Connects nodes within one JVM without sockets, for example in a test cluster. The links use the same handshake and

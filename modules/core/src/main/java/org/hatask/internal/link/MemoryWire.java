@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.hatask.internal.link.protocol.CloseCode;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a connection between two {@link MemoryPort}s. Messages are delivered in order, on the receiving port's thread. */

@@ -9,10 +9,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import org.hatask.internal.link.noise.CipherState;
+import org.hatask.internal.link.protocol.FrameCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The send queue of one {@link Link}. Packs the queued {@link Frame}s, such as calls and responses, into encrypted
+ * The send queue of one {@link Link}. Packs the queued {@code Frame}s, such as calls and responses, into encrypted
  * WebSocket messages.
  *
  * <p>Only one message is in flight at a time, and the frames that are queued in the meantime are batched into the next
@@ -22,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>The monitor of {@code smallFrames} guards all state except the cipher, which belongs to the thread that has set
  * {@code sending}.
  */
-final class Outbox {
+public final class Outbox {
 
     /** The maximum size of a message in bytes, set by the Noise protocol that encrypts the messages. */
-    static final int MAX_MESSAGE = 65_535;
+    public static final int MAX_MESSAGE = 65_535;
 
     /** The maximum size of the frames in one message, in bytes. */
     static final int MAX_BATCH = MAX_MESSAGE - CipherState.TAG_LENGTH;

@@ -7,6 +7,8 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.link.protocol.CallBody;
+import org.hatask.internal.link.protocol.Frame;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,7 @@
 package org.hatask.internal.link;
 
 import java.time.Duration;
+import org.hatask.internal.link.protocol.NodeReport;
 
 /** Receives the reports in the heartbeats of other nodes. Called on the thread that reads a link, and must not block. */
 @FunctionalInterface

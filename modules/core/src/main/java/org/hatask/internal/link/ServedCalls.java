@@ -9,6 +9,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake;
 import org.jspecify.annotations.Nullable;
 
 /**

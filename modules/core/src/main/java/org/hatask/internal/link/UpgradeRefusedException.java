@@ -4,7 +4,7 @@ package org.hatask.internal.link;
  * Rejects the WebSocket upgrade request with which a client tries to open a link, with an HTTP status. The status
  * reveals nothing that would help an attacker.
  */
-final class UpgradeRefusedException extends Exception {
+public final class UpgradeRefusedException extends Exception {
 
     private final int status;
 
@@ -15,7 +15,7 @@ final class UpgradeRefusedException extends Exception {
 
     /**
      * Returns the same rejection for every kind of invalid greeting, which is the first message of the
-     * {@link Handshake}.
+     * {@code Handshake}.
      */
     static UpgradeRefusedException unauthenticated() {
         return new UpgradeRefusedException(403, "missing or invalid greeting");
@@ -29,7 +29,7 @@ final class UpgradeRefusedException extends Exception {
         return new UpgradeRefusedException(503, "this node is about to stop");
     }
 
-    int status() {
+    public int status() {
         return status;
     }
 }

@@ -2,10 +2,11 @@ package org.hatask.internal.link;
 
 import java.nio.ByteBuffer;
 import java.util.function.Consumer;
+import org.hatask.internal.link.protocol.CloseCode;
 import org.jspecify.annotations.Nullable;
 
 /** The socket of a {@link Link}, with one implementation per WebSocket library. Implementations are thread-safe. */
-interface Wire {
+public interface Wire {
 
     /**
      * Sends a message without blocking.

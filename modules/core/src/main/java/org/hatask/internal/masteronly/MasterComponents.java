@@ -11,7 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Timeouts;

@@ -2,9 +2,9 @@ package org.hatask.internal.masteronly;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import org.hatask.internal.execute.Coroutines;
-import org.hatask.internal.execute.KotlinFunctions;
-import org.hatask.internal.execute.TaskDefinitionFactory;
+import org.hatask.internal.definition.Coroutines;
+import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.support.AopUtils;

@@ -3,9 +3,9 @@ package org.hatask.internal.node;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.hatask.internal.coordination.StoreElection;
-import org.hatask.internal.execute.ExecutorSettings;
-import org.hatask.internal.failure.FailureSettings;
+import org.hatask.internal.coordination.election.StoreElection;
+import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.hatask.internal.health.FailureSettings;
 import org.hatask.internal.link.LinkSettings;
 import org.jspecify.annotations.Nullable;
 

@@ -9,14 +9,14 @@ import java.util.concurrent.RejectedExecutionException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.failure.HealthListener;
-import org.hatask.internal.failure.HealthReport;
-import org.hatask.internal.failure.NodeCondition;
-import org.hatask.internal.failure.SickTask;
-import org.hatask.internal.failure.StuckTaskWatchdog;
+import org.hatask.internal.health.HealthListener;
+import org.hatask.internal.health.HealthReport;
+import org.hatask.internal.health.NodeCondition;
+import org.hatask.internal.health.SickTask;
+import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.link.LinkInfo;
-import org.hatask.internal.link.NodeReport;
+import org.hatask.internal.link.protocol.NodeReport;
 
 /**
  * Connects failure detection to the links and the application. Builds and reads the reports in the heartbeats, and

@@ -10,8 +10,8 @@ import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
-import org.hatask.internal.execute.InvalidTaskException;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.InvalidTaskException;
+import org.hatask.internal.definition.TaskDefinition;
 
 /** Compares the labels that the application requires with the labels of this node. The startup thread uses an instance once. */
 final class RequiredLabels {

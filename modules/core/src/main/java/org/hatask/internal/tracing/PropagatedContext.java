@@ -28,7 +28,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.ValueCodecException;
-import org.hatask.internal.execute.CallerContext;
+import org.hatask.internal.context.CallerContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -31,13 +31,13 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.CallKeys;
-import org.hatask.internal.execute.KeyQueues;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.execute.pool.KeyQueues;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

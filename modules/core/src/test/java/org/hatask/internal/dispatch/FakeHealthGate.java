@@ -9,8 +9,8 @@ import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.failure.NodeCondition;
-import org.hatask.internal.failure.NodeHealthGate;
+import org.hatask.internal.health.NodeCondition;
+import org.hatask.internal.health.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
 
 /** Treats all nodes as healthy except those that a test names, and records all notifications. */

@@ -14,6 +14,7 @@ import java.util.Set;
 import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Tag;
 
 /** Checks that arbitrary input is either deserialized to the declared types or rejected with the expected exception. */

@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.hatask.HaTask;
 import org.hatask.internal.codec.KnownBeans;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

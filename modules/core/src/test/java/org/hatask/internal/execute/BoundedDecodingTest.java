@@ -22,6 +22,7 @@ import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

@@ -18,6 +18,8 @@ import kotlin.collections.CollectionsKt;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.HaTask;
 import org.hatask.TaskResultException;
+import org.hatask.internal.definition.KotlinFunctions;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.spi.TaskMigration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -3,6 +3,7 @@ package org.hatask.internal.execute;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** Records all notifications of a {@link TaskObserver} as text. Thread-safe. */

@@ -12,6 +12,7 @@ import java.util.Map;
 import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -16,6 +16,7 @@ import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskRejectedException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskTimeoutException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;

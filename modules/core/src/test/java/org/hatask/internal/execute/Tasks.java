@@ -5,6 +5,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.hatask.Balance;
+import org.hatask.internal.definition.TaskDefaults;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinitionFactory;
 
 /** Builds task definitions for tests from annotated methods, as an application does. */
 public final class Tasks {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.HaTask;
+import org.hatask.internal.definition.TaskDefinition;
 import org.junit.jupiter.api.Test;
 
 class ValueCopierTest {

@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.MasterGainedEvent;
 import org.hatask.MasterLostEvent;
-import org.hatask.internal.coordination.CoordinationProblems;
-import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.store.CoordinationProblems;
+import org.hatask.internal.coordination.store.Loop;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 

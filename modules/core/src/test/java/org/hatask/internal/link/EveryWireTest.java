@@ -27,6 +27,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -283,7 +286,7 @@ class EveryWireTest {
     @Test
     void otherRequestsToTheNettyLinkPathAreRejectedWithoutABody() throws Exception {
         TestNode b = netty(TestNode.KEY);
-        URI door = URI.create(b.node().uri() + LinkServer.PATH);
+        URI door = URI.create(b.node().uri() + Handshake.PATH);
         HttpClient http = HttpClient.newHttpClient();
 
         HttpResponse<String> plain =

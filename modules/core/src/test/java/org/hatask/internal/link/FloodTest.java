@@ -17,6 +17,8 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;

@@ -1,5 +1,7 @@
 package org.hatask.internal.link;
 
+import org.hatask.internal.link.protocol.ClusterKeys;
+
 /** Runs the same attacks against Netty, which reads and limits input differently. */
 class HostilePeerOnNettyTest extends HostilePeerTest {
 

@@ -2,6 +2,7 @@ package org.hatask.internal.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.hatask.internal.link.protocol.Handshake;
 import org.junit.jupiter.api.Test;
 
 class LinkMemoryBudgetTest {

@@ -16,6 +16,12 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Trace;
+import org.hatask.internal.link.noise.CipherState;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

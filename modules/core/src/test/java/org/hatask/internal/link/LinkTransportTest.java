@@ -23,6 +23,8 @@ import org.hatask.TaskArgumentException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.support.RawHttp;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;

@@ -10,6 +10,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.protocol.Signal;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

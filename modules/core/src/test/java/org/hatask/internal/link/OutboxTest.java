@@ -9,6 +9,11 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.hatask.internal.link.Outbox.OfferResult;
+import org.hatask.internal.link.noise.CipherState;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake;
 import org.junit.jupiter.api.Test;
 
 class OutboxTest {

@@ -8,6 +8,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
+import org.hatask.internal.link.noise.CipherState;
+import org.hatask.internal.link.protocol.CloseCode;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 

@@ -9,6 +9,10 @@ import java.time.Duration;
 import java.util.Map;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.link.protocol.Frame;
+import org.hatask.internal.link.protocol.FrameCodec;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.protocol.MalformedFrameException;
 import org.junit.jupiter.api.Test;
 
 /** Tests the caching and eviction of responses on a manual clock. */

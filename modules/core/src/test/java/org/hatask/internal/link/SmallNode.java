@@ -5,16 +5,18 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.HaTask;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.CallerContext;
-import org.hatask.internal.execute.ExecutorSettings;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
-import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.NodeReport;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
 /** A node with default settings in a separate process. Prints its port and incarnation, and exits when its standard input closes. */

@@ -12,11 +12,13 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.link.protocol.NodeReport;
 
 /** A node with a real web server and the context path {@code /app}. The default server is Tomcat. */
-final class TestNode implements AutoCloseable {
+public final class TestNode implements AutoCloseable {
 
-    static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
+    public static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
 
     /** Longer than any pause of a busy test machine. */
     static final Duration LONG = Duration.ofSeconds(30);
@@ -123,14 +125,14 @@ final class TestNode implements AutoCloseable {
                 false);
     }
 
-    static Node node(String id, int port) {
+    public static Node node(String id, int port) {
         return aNode(id, UUID.randomUUID().toString())
                 .at("http://localhost:" + port + "/app")
                 .build();
     }
 
     /** Returns the same incarnation with another port. */
-    static Node node(Node process, int port) {
+    public static Node node(Node process, int port) {
         return aNode(process.id(), process.incarnation())
                 .at("http://localhost:" + port + "/app")
                 .build();

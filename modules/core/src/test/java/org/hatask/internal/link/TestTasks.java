@@ -27,16 +27,16 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.BalanceSettings;
+import org.hatask.internal.definition.FlowSettings;
+import org.hatask.internal.definition.RetrySettings;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.BalanceSettings;
-import org.hatask.internal.execute.CallerContext;
-import org.hatask.internal.execute.FlowSettings;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.RetrySettings;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.execute.TaskRegistry;
 
 /** Provides tasks from string to string, whose behaviour the test defines. */
 final class TestTasks {

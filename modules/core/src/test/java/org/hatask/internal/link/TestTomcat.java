@@ -16,6 +16,8 @@ import org.apache.tomcat.util.descriptor.web.FilterDef;
 import org.apache.tomcat.util.descriptor.web.FilterMap;
 import org.apache.tomcat.util.modeler.Registry;
 import org.apache.tomcat.websocket.server.WsSci;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.websocket.LinkServer;
 import org.springframework.util.FileSystemUtils;
 
 /** An embedded Tomcat, configured as in Spring Boot. */
@@ -44,7 +46,7 @@ final class TestTomcat implements TestServer {
             context.addFilterDef(filter);
             FilterMap mapping = new FilterMap();
             mapping.setFilterName("link");
-            mapping.addURLPattern(LinkServer.PATH);
+            mapping.addURLPattern(Handshake.PATH);
             context.addFilterMapBefore(mapping);
             Tomcat.addServlet(context, "all", new Work());
             context.addServletMapping("/", "all");

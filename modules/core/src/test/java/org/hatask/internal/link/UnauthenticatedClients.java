@@ -14,6 +14,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.link.noise.HandshakeState;
+import org.hatask.internal.link.protocol.Handshake;
 
 /**
  * Simulates many clients without the cluster key, from 250 addresses. Runs in a separate process, so that the connections and the CPU

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -20,8 +22,6 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.ManualWorker;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /** Performs the background work of the {@link DurableRuntime} when a test asks for it. One test at a time may use the instance. */

@@ -1,8 +1,8 @@
 package org.hatask.internal.durable;
 
-import org.hatask.internal.execute.InvalidTaskException;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.definition.InvalidTaskException;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 
 /** Fails the startup of a node without a task store if a declaration needs the store. */
 final class TaskStoreCheck {

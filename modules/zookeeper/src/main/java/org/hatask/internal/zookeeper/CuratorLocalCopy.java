@@ -8,9 +8,9 @@ import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.cache.CuratorCache;
 import org.apache.curator.framework.recipes.cache.CuratorCacheListener;
 import org.apache.zookeeper.data.Stat;
-import org.hatask.internal.coordination.CoordinationStore.LocalCopy;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.store.CoordinationStore.LocalCopy;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

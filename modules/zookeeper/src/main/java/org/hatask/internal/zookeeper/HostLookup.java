@@ -6,7 +6,7 @@ import java.net.UnknownHostException;
 import java.util.Collection;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
-import org.hatask.internal.coordination.CoordinationProblems;
+import org.hatask.internal.coordination.store.CoordinationProblems;
 
 /**
  * Resolves the host of a ZooKeeper server at every connection attempt, because a name may become resolvable later. Logs an unknown

@@ -1,7 +1,7 @@
 package org.hatask.internal.zookeeper;
 
 import java.time.Duration;
-import org.hatask.internal.coordination.SingleThreadLoop;
+import org.hatask.internal.coordination.store.SingleThreadLoop;
 import org.hatask.internal.supervision.Supervised;
 import org.jspecify.annotations.Nullable;
 

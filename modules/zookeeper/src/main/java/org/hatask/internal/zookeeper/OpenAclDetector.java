@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.store.StorePaths;
 import org.jspecify.annotations.Nullable;
 
 /**

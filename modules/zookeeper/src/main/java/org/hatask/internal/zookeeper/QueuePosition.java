@@ -8,7 +8,7 @@ import org.apache.curator.framework.recipes.locks.StandardLockInternalsDriver;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.CandidateQueue;
+import org.hatask.internal.coordination.store.CandidateQueue;
 import org.jspecify.annotations.Nullable;
 
 /**

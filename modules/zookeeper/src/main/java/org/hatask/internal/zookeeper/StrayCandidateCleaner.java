@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.coordination.StoreRecord;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**

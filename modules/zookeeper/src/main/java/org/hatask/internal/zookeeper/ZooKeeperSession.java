@@ -26,11 +26,11 @@ import org.apache.zookeeper.WatchedEvent;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
-import org.hatask.internal.coordination.StoreRecord;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**

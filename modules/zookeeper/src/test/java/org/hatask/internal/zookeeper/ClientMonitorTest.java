@@ -17,7 +17,7 @@ import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.ClientCnxn;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.StaticHostProvider;
-import org.hatask.internal.coordination.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;

@@ -22,7 +22,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
-import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.zookeeper.ZooKeeperProxy;

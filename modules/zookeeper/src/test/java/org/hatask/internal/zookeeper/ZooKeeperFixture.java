@@ -26,8 +26,8 @@ import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
-import org.hatask.internal.coordination.RecordCodec;
-import org.hatask.internal.coordination.StorePaths;
+import org.hatask.internal.coordination.store.RecordCodec;
+import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 
 /**

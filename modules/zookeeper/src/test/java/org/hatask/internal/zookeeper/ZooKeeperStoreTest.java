@@ -2,8 +2,8 @@ package org.hatask.internal.zookeeper;
 
 import java.time.Duration;
 import org.apache.curator.test.TestingServer;
-import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreConformanceTest;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

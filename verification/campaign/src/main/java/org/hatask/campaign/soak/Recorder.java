@@ -28,7 +28,7 @@ final class Recorder {
     static final String THREADS = "threads";
     static final String FILES = "files";
     static final String LINKS = "org.hatask.internal.link.Link";
-    static final String BREAKERS = "org.hatask.internal.failure.NodeBreaker";
+    static final String BREAKERS = "org.hatask.internal.health.NodeBreaker";
     static final String CLIENT_WATCHERS = "org.apache.curator.framework.imps.NamespaceWatcher";
     static final String WATCHES = "watches";
     static final String SESSIONS = "sessions";

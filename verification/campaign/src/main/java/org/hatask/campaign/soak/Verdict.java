@@ -25,7 +25,7 @@ record Verdict(List<Trend> figures, List<Trend> classes, List<Trend> bounded, Li
      */
     static final Map<String, Long> BOUNDS = Map.of(
             "org.hatask.internal.link.ServedCalls$EvictionWatermarks", 10_000L,
-            "org.hatask.internal.link.Handshake$PeerId", 20_000L,
+            "org.hatask.internal.link.protocol.Handshake$PeerId", 20_000L,
             "org.hatask.internal.durable.admin.ActivityRecorder$Minute", 60L,
             "org.hatask.internal.durable.admin.ActivityRecorder$Figures", 61 * 9L);
 

@@ -7,7 +7,7 @@ import java.util.Map;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.hatask.Boot;
 import org.hatask.TestNodes;
-import org.hatask.internal.dispatch.LoadBalancerNodeChooser;
+import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.node.Engine;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;

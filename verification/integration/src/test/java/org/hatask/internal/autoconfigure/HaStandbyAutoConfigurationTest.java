@@ -21,7 +21,7 @@ import org.hatask.TestNodes;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.masteronly.ColdStandby;
 import org.hatask.internal.masteronly.InvalidMasterOnlyException;
 import org.hatask.internal.masteronly.MasterComponents;

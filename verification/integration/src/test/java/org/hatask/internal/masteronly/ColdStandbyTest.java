@@ -27,7 +27,7 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.TaskRegistry;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
 import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.junit.jupiter.api.AfterEach;

@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

@@ -14,7 +14,7 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

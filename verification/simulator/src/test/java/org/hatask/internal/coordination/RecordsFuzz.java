@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 import com.code_intelligence.jazzer.junit.DictionaryEntries;
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.time.Duration;
+import org.hatask.internal.coordination.store.RecordCodec;
 import org.junit.jupiter.api.Tag;
 
 /** Checks that any content of a record is either parsed or ignored. */

@@ -8,10 +8,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 
 /** A simulated cluster that a test drives step by step. Unlike {@link SimulatedCluster}, a scenario injects no random faults. */
-final class Scenario {
+public final class Scenario {
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
@@ -22,7 +22,7 @@ final class Scenario {
     private int starts;
 
     /** Creates a cluster whose store has ZooKeeper's semantics. */
-    Scenario(ElectionStrategy strategy) {
+    public Scenario(ElectionStrategy strategy) {
         this(strategy, 1, simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION));
     }
 
@@ -33,7 +33,7 @@ final class Scenario {
         this.links = new SimulatedLinks(simulation, Set.of());
     }
 
-    SimulatedNode start(String id) {
+    public SimulatedNode start(String id) {
         return start(id, SimulatedVersions.FIRST);
     }
 
@@ -67,7 +67,7 @@ final class Scenario {
     }
 
     /** Runs until the condition holds, and fails if that takes too long in simulated time. */
-    void until(BooleanSupplier condition) {
+    public void until(BooleanSupplier condition) {
         long end = simulation.now() + TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             assertThat(simulation.now()).as("simulated time").isLessThan(end);

@@ -16,14 +16,24 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.CandidateQueue;
+import org.hatask.internal.coordination.store.CoordinationProblems;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.RecordQueue;
+import org.hatask.internal.coordination.store.StorePaths;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A process's client of the {@link SimulatedServer}. The client has one connection at a time, which delivers messages in order, late or
  * never. If the connection breaks, the outcome of the pending requests is unknown.
  */
-final class SimulatedClient implements CoordinationStore, SimulatedConnection {
+public final class SimulatedClient implements CoordinationStore, SimulatedConnection {
 
     private static final Duration NEAR = Duration.ofMillis(1);
     private static final Duration FAR = Duration.ofMillis(30);
@@ -51,8 +61,7 @@ final class SimulatedClient implements CoordinationStore, SimulatedConnection {
     private final Deque<Runnable> delayed = new ArrayDeque<>();
 
     /** The next write to this path completes with an exception, as after a bug in a store. */
-    @Nullable
-    String failNextWriteTo;
+    public @Nullable String failNextWriteTo;
 
     private boolean unreachable;
     private boolean closed;

@@ -22,7 +22,12 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.election.NodeIdOrder;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.store.RecordCodec;
+import org.hatask.internal.coordination.store.StorePaths;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.hatask.internal.durable.worker.SimulatedSchedule;
 import org.jspecify.annotations.Nullable;
 
@@ -30,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  * Runs a cluster through alternating periods of random faults and quiet. Safety rules are checked after every step, and recovery is checked
  * at the end of each quiet period.
  */
-final class SimulatedCluster {
+public final class SimulatedCluster {
 
-    static final Duration SESSION = Duration.ofSeconds(6);
+    public static final Duration SESSION = Duration.ofSeconds(6);
     private static final Duration FAULT_PERIOD = Duration.ofSeconds(60);
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(45);
     private static final List<String> GROUP_TARGETS =

@@ -1,5 +1,7 @@
 package org.hatask.internal.coordination;
 
+import org.hatask.internal.coordination.store.CoordinationStore;
+
 /** A process's connection to a {@link SimulatedStore}, with methods that inject faults. */
 public interface SimulatedConnection {
 

@@ -19,17 +19,21 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.StoreElection.ElectionStrategy;
+import org.hatask.internal.coordination.commands.StoreCommandHandler;
+import org.hatask.internal.coordination.election.StoreElection;
+import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.GroupListener;
 import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.coordination.membership.StoreMembership;
+import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.lifecycle.CrashTakeover;
 import org.jspecify.annotations.Nullable;
 
 /** One incarnation of a node: the real coordination code in a simulated process, with a simulated connection to the store. */
-final class SimulatedNode implements MastershipListener {
+public final class SimulatedNode implements MastershipListener {
 
     private static final Duration COMMAND_WAIT = Duration.ofSeconds(10);
     private static final Duration LONGEST_TASK = Duration.ofSeconds(4);
@@ -51,7 +55,7 @@ final class SimulatedNode implements MastershipListener {
     final String socket;
     final Placements version;
     final SimulatedProcess process;
-    final SimulatedConnection connection;
+    public final SimulatedConnection connection;
     final ClusterState state;
     final StoreElection election;
 
@@ -177,7 +181,7 @@ final class SimulatedNode implements MastershipListener {
         return groupTasks.running.keySet();
     }
 
-    long heldEpoch() {
+    public long heldEpoch() {
         long held = mutation == Mutation.NO_LEASE
                 ? notifiedEpoch
                 : election.mastership().heldEpoch();

@@ -7,6 +7,7 @@ import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import org.hatask.internal.coordination.store.Loop;
 
 /** A simulated process with one thread and its own clocks. The process can be paused, resumed or killed at any moment. */
 public final class SimulatedProcess implements Loop {
@@ -25,7 +26,7 @@ public final class SimulatedProcess implements Loop {
     private boolean paused;
     private boolean dead;
 
-    SimulatedProcess(Simulation simulation) {
+    public SimulatedProcess(Simulation simulation) {
         this.simulation = simulation;
         this.rate = 0.97 + 0.06 * simulation.random.nextDouble();
         this.monotonicZero = simulation.random.nextLong();

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /** A simulated store with ZooKeeper's semantics: holds the records and the sessions, and notifies the clients of changes. */
 final class SimulatedServer implements SimulatedStore {

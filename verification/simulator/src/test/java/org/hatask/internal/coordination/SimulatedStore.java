@@ -1,6 +1,9 @@
 package org.hatask.internal.coordination;
 
 import java.util.List;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /** The coordination store of a simulation. */
 public interface SimulatedStore {

@@ -16,7 +16,7 @@ public final class Simulation {
 
     private record ScheduledEvent(long nanos, long number, Runnable action) {}
 
-    Simulation(long seed) {
+    public Simulation(long seed) {
         this.random = new Random(seed);
     }
 
@@ -34,7 +34,7 @@ public final class Simulation {
     }
 
     /** Advances the clock to the next event and runs that event. */
-    void step() {
+    public void step() {
         ScheduledEvent next = events.remove();
         now = next.nanos();
         next.action().run();

@@ -17,15 +17,15 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.RecordCache;
-import org.hatask.internal.coordination.SingleFlight;
-import org.hatask.internal.coordination.StorePaths;
-import org.hatask.internal.coordination.StoreRecord;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.RecordCache;
+import org.hatask.internal.coordination.store.SingleFlight;
+import org.hatask.internal.coordination.store.StorePaths;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /**
  * Caches the newest {@link Assignment}, which names the master of every partition, and writes the next assignment. Also caches the

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.function.ToLongFunction;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
-import org.hatask.internal.coordination.RecordCodec;
+import org.hatask.internal.coordination.store.RecordCodec;
 
 /**
  * The content of the store's record {@code /declarations}, against which a starting node checks its own tasks. A version is one set of task

@@ -3,7 +3,7 @@ package org.hatask.internal.coordination.groups;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.store.Loop;
 
 /**
  * Receives the changes of the partitions that this node owns, that is, of which this node is master. Called in order on the coordination

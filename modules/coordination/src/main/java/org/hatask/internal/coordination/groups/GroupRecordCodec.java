@@ -13,7 +13,7 @@ import org.hatask.internal.cluster.Assignment.EpochChange;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Assignment.PartitionState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.RecordCodec;
+import org.hatask.internal.coordination.store.RecordCodec;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,13 +10,13 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.coordination.LeaseRenewer;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.SingleFlight;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.LeaseRenewer;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.SingleFlight;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /**
  * Follows the {@link Assignment}, which names the master of every partition, on each node. Registers this node as a possible master (a

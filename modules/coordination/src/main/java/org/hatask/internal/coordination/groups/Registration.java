@@ -6,11 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -18,7 +18,7 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.Loop;
+import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;

@@ -10,10 +10,10 @@ import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.coordination.LeaseRenewer;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.LeaseRenewer;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.StoreSession;
 
 /**
  * Manages the masters of groups over a {@link CoordinationStore}. A group is a set of MASTER tasks with one or more {@link Partition}s, each of which

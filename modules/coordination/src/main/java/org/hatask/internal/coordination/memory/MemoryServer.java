@@ -4,11 +4,11 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.hatask.internal.coordination.StoreContents;
-import org.hatask.internal.coordination.StoreContents.ApplyResult;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreContents;
+import org.hatask.internal.coordination.store.StoreContents.ApplyResult;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /**
  * An in-memory coordination store for nodes that run in one process. A session never times out and only ends on request, so tests do not

@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.hatask.internal.coordination.StoreContents;
-import org.hatask.internal.coordination.StoreRecord;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreResponse.ResultCode;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreContents;
+import org.hatask.internal.coordination.store.StoreRecord;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.jspecify.annotations.Nullable;
 
 /** A session with a {@link MemoryServer}. The lease stays valid until the server closes the session. */

@@ -8,15 +8,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.internal.coordination.CandidateQueue;
-import org.hatask.internal.coordination.ContentsWatcher;
-import org.hatask.internal.coordination.CoordinationProblems;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.coordination.Loop;
-import org.hatask.internal.coordination.RecordQueue;
-import org.hatask.internal.coordination.SingleThreadLoop;
-import org.hatask.internal.coordination.StorePaths;
-import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.store.CandidateQueue;
+import org.hatask.internal.coordination.store.ContentsWatcher;
+import org.hatask.internal.coordination.store.CoordinationProblems;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.RecordQueue;
+import org.hatask.internal.coordination.store.SingleThreadLoop;
+import org.hatask.internal.coordination.store.StorePaths;
+import org.hatask.internal.coordination.store.StoreSession;
 import org.jspecify.annotations.Nullable;
 
 /**

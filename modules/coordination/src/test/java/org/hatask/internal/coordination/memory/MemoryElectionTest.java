@@ -6,8 +6,8 @@ import java.time.Duration;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
-import org.hatask.internal.coordination.StoreResponse;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreResponse;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.StoreWrite;
 
 /** Test nodes on a shared {@link MemoryServer}, so that tests do not wait for session timeouts. */
 final class MemoryNodes implements AutoCloseable {

@@ -3,10 +3,10 @@ package org.hatask.internal.coordination.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import org.hatask.internal.coordination.CoordinationStore;
 import org.hatask.internal.coordination.StoreConformanceTest;
-import org.hatask.internal.coordination.StoreSession;
-import org.hatask.internal.coordination.StoreWrite;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.junit.jupiter.api.Test;
 
 class MemoryStoreTest extends StoreConformanceTest {

@@ -9,13 +9,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.hatask.TaskContext;
 import org.hatask.TaskState;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.AttemptJournal;
-import org.hatask.internal.execute.CallerContext;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.Journal;
-import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the parents that stage children on this node. Thread-safe. */

@@ -15,6 +15,8 @@ import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -24,8 +26,6 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /** Connects batches to the rest of the engine, and reads and changes them for operators. Thread-safe. */

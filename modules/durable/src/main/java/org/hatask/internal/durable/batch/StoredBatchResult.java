@@ -21,6 +21,8 @@ import org.hatask.BatchStatus;
 import org.hatask.HaException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskJson;
@@ -29,8 +31,6 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /** The argument of a {@code then} task. The counts come from the task's record, and the parts from the store. Thread-safe. */

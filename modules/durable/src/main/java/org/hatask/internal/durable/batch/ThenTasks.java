@@ -5,6 +5,8 @@ import java.time.Instant;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskDraft;
@@ -12,8 +14,6 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.worker.AttemptJournal;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 
 /** Creates the records of {@code then} tasks. Stateless. */
 record ThenTasks(TaskRegistry registry, ClusterState cluster, Supplier<String> ids) {

@@ -16,10 +16,10 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package org.hatask.internal.durable.model;
 
 import org.hatask.internal.cluster.TaskLimit;
-import org.hatask.internal.execute.FlowSettings;
+import org.hatask.internal.definition.FlowSettings;
 import org.jspecify.annotations.Nullable;
 
 /**

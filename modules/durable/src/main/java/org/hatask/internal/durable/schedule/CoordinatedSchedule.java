@@ -8,11 +8,11 @@ import java.util.function.Predicate;
 import org.hatask.NodeLoss;
 import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

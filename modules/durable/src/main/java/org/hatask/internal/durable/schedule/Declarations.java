@@ -14,8 +14,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.StoredTimes;
-import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,12 +2,12 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.OnFailure;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 
 /**

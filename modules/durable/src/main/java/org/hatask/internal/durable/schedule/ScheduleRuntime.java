@@ -10,13 +10,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
-import org.hatask.internal.coordination.CoordinationStore;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.PeriodicJob;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
-import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /** Connects the stored schedules to the engine, and runs their periodic work on one thread. Thread-safe. */

@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.coordination.CoordinationStore;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.definition.TaskDefinition;
 
 /**
  * Keeps nodes without a task store from running the schedules that this node runs from its task store. Both kinds of nodes meet in the

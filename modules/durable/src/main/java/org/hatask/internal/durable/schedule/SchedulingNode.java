@@ -5,10 +5,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 
 /**
  * Holds the parts of this node that stored schedules use.

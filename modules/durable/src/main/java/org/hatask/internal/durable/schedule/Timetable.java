@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Objects;
 import org.hatask.Misfire;
 import org.hatask.Timing;
+import org.hatask.internal.definition.CronTimes;
 import org.hatask.internal.durable.model.StoredTimes;
-import org.hatask.internal.execute.CronTimes;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,6 @@
 package org.hatask.internal.durable.submit;
 
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

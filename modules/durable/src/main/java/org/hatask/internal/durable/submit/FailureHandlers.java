@@ -9,6 +9,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskFlow;
@@ -17,8 +19,6 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.OnFailure.Handler;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

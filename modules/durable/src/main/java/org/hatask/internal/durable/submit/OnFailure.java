@@ -1,11 +1,11 @@
 package org.hatask.internal.durable.submit;
 
 import java.util.Optional;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

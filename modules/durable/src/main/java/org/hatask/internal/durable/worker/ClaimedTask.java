@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.Role;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
 /**

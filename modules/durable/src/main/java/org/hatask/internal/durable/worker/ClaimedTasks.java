@@ -16,11 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.hatask.internal.definition.NodeConcurrency;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
 import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.FairShares;
-import org.hatask.internal.execute.NodeConcurrency;
+import org.hatask.internal.execute.pool.FairShares;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,12 +7,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.internal.coordination.CoordinationStore;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.execute.TaskRegistry;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.node.Engine;
 

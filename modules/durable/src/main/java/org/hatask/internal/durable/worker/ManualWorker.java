@@ -5,12 +5,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.hatask.HaException;
 import org.hatask.TaskState;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
 

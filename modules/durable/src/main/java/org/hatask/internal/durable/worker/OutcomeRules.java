@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskTimeoutException;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -18,7 +19,6 @@ import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskCodec;
-import org.hatask.internal.execute.TaskDefinition;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

@@ -11,9 +11,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.link.LinkTransport;
-import org.hatask.internal.link.Signal;
+import org.hatask.internal.link.protocol.Signal;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -15,6 +15,8 @@ import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -22,8 +24,6 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.execute.CodecException;
-import org.hatask.internal.execute.TaskDefinition;
-import org.hatask.internal.execute.TaskRegistry;
 
 /**
  * Reviews the tasks that other nodes have {@linkplain Transitions#setAside set aside}. If this node can read the arguments, it returns the

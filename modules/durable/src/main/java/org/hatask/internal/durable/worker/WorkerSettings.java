@@ -7,7 +7,7 @@ import java.time.Duration;
  *
  * @param lease how long a node keeps its claimed tasks without renewing its lease
  * @param concurrency how many tasks of one name run at the same time while no other name uses a slot; see
- *     {@link org.hatask.internal.execute.FairShares}
+ *     {@link org.hatask.internal.execute.pool.FairShares}
  * @param pollInterval how often the node polls for due tasks, in addition to signals from other nodes
  * @param retention how long finished tasks are kept
  */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.Set;
 import org.hatask.HaTask;
-import org.hatask.internal.execute.TaskDefinition;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 

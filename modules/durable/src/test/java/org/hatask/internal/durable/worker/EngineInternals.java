@@ -11,12 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.RecordedCall;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.submit.Transaction;
-import org.hatask.internal.execute.TaskDefinition;
 
 /** Lets the tests of a store use package-private parts of the engine. */
 public final class EngineInternals {

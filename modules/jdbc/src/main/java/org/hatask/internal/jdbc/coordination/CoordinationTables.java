@@ -4,7 +4,7 @@ import java.sql.SQLException;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
-import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.store.StoreContents;
 
 /**
  * The SQL statements of {@link JdbcCoordinationStore}, for one cluster and one node. The cluster table has one row per

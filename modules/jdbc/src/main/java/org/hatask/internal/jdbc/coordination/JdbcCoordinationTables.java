@@ -12,7 +12,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.internal.coordination.StoreContents;
+import org.hatask.internal.coordination.store.StoreContents;
 import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;

@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
 import java.util.TreeMap;
-import org.hatask.internal.coordination.StoreContents;
-import org.hatask.internal.coordination.StoreRecord;
+import org.hatask.internal.coordination.store.StoreContents;
+import org.hatask.internal.coordination.store.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.submit.TransactionScope;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;

@@ -25,6 +25,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.rows.BatchColumns;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes the table of batches, and finds the members of a batch. Every write starts with the row of its batch, so the lock on
- * that row orders the changes of a batch. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe.
+ * that row orders the changes of a batch. The statements are templates with the placeholders of {@code TaskTables}. Thread-safe.
  */
 record BatchTable(TaskStoreConnections connections, TaskUpdates updates, CorruptRowQuarantine quarantine)
         implements BatchStore {

@@ -24,6 +24,7 @@ import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

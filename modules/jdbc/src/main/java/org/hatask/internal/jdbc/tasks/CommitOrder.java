@@ -8,6 +8,7 @@ import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.EncryptedColumns;
 
 /**
  * Gives the ordered tasks of an application's transaction new {@linkplain LaneSignals positions} after the last write of the transaction.

@@ -23,6 +23,7 @@ import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.StoredTimes;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.tasks.LaneTasks.Candidate;
 import org.jspecify.annotations.Nullable;
 

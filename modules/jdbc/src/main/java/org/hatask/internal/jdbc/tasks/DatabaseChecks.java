@@ -9,6 +9,7 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.spi.SchemaException;
 import org.springframework.util.StringUtils;
 

@@ -22,6 +22,7 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.rows.TaskRows;
 
 /**
  * Implements {@link JdbcTaskStore#claim}: reserves due tasks for one worker (the registration of a node in the store),
@@ -37,7 +38,7 @@ import org.hatask.internal.jdbc.SqlTimes;
  * <em>rank</em>, and the rank of the other range is the priority. A claim reads all windows of a rank before the next
  * rank. Otherwise a low priority would start whenever another node has locked the first tasks of a high priority.
  *
- * <p>The statements are {@linkplain SqlDialect templates} with the placeholders of {@link TaskTables}.
+ * <p>The statements are {@linkplain SqlDialect templates} with the placeholders of {@code TaskTables}.
  */
 final class JdbcClaim {
 

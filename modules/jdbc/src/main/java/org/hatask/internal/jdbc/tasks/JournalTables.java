@@ -23,6 +23,8 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.EncryptedColumns;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

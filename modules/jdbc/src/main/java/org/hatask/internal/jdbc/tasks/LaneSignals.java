@@ -20,6 +20,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.jspecify.annotations.Nullable;
 
 /**

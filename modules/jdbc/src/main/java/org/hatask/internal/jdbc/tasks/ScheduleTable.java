@@ -13,12 +13,13 @@ import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.ScheduleColumns;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads and writes the table of schedules. The statements are templates with the placeholders of {@link TaskTables}. Thread-safe. */
+/** Reads and writes the table of schedules. The statements are templates with the placeholders of {@code TaskTables}. Thread-safe. */
 record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction transaction, TaskUpdates updates)
         implements ScheduleStore {
 

@@ -8,11 +8,12 @@ import java.util.Map;
 import java.util.Optional;
 import org.hatask.TaskState;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.IdempotencyKey;
 
 /**
  * Deletes finished tasks after the retention period.
  * The separate history table keeps the task table small, which keeps claims fast. The statements are templates with the
- * placeholders of {@link TaskTables}. Thread-safe.
+ * placeholders of {@code TaskTables}. Thread-safe.
  */
 record TaskHistory(TaskStoreConnections connections) {
 

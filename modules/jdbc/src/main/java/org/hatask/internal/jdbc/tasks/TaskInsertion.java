@@ -14,6 +14,10 @@ import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.Column;
+import org.hatask.internal.jdbc.rows.EncryptedColumns;
+import org.hatask.internal.jdbc.rows.IdempotencyKey;
+import org.hatask.internal.jdbc.rows.TaskRows;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a

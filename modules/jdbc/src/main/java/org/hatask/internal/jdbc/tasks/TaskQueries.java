@@ -25,6 +25,9 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.rows.IdempotencyKey;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +39,7 @@ import org.slf4j.event.Level;
  * number of names and not on the number of tasks.
  *
  * <p>The statements are templates with
- * the placeholders of {@link TaskTables}.
+ * the placeholders of {@code TaskTables}.
  */
 record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 

@@ -13,6 +13,9 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.Column;
+import org.hatask.internal.jdbc.rows.IdempotencyKey;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.jspecify.annotations.Nullable;
 
 /**

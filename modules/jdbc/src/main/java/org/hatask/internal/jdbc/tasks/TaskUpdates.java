@@ -19,12 +19,14 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.rows.Column;
+import org.hatask.internal.jdbc.rows.TaskRows;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Changes stored tasks. A success is written on the condition that its claim still holds. Every other change locks the row, applies a rule
  * and writes the columns that differ. A succeeded or cancelled task moves to the history table in the same transaction. The statements
- * are templates with the placeholders of {@link TaskTables}. Thread-safe.
+ * are templates with the placeholders of {@code TaskTables}. Thread-safe.
  */
 record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
 

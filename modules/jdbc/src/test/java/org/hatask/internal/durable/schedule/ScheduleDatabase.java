@@ -13,7 +13,7 @@ import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.jdbc.tasks.Encryption;
+import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.internal.jdbc.tasks.ScheduleTableConformanceTest;
 import org.springframework.aop.framework.ProxyFactory;

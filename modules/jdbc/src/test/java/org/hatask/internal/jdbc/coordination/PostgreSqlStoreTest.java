@@ -2,7 +2,7 @@ package org.hatask.internal.jdbc.coordination;
 
 import static org.awaitility.Awaitility.await;
 
-import org.hatask.internal.coordination.StoreSession;
+import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;

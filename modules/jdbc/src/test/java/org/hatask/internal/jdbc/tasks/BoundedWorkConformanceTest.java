@@ -40,6 +40,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.rows.BatchColumns;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Timeout;

@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.rows.Encryption;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;

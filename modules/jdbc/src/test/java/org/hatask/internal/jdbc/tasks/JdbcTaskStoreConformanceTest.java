@@ -52,6 +52,8 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.EngineInternals;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.rows.Encryption;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.junit.jupiter.api.AfterEach;

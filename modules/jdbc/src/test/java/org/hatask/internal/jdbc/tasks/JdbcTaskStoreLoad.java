@@ -13,6 +13,8 @@ import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.jdbc.rows.Encryption;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;

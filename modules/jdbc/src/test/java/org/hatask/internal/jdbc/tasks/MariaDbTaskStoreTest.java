@@ -21,6 +21,7 @@ import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.rows.SqlErrors;
 import org.hatask.spi.StoreUnavailableException;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;

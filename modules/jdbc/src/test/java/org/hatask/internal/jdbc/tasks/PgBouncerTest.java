@@ -19,6 +19,8 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
+import org.hatask.internal.jdbc.rows.Encryption;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;

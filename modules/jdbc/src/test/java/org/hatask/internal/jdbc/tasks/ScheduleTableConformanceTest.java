@@ -24,6 +24,8 @@ import org.hatask.internal.durable.schedule.RunTemplate;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleStore;
 import org.hatask.internal.durable.schedule.Timetable;
+import org.hatask.internal.jdbc.rows.Encryption;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

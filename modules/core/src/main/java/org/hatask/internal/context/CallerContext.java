@@ -1,0 +1,70 @@
+package org.hatask.internal.context;
+
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.hatask.internal.definition.TaskDefinition;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Propagates thread-bound values, such as a tenant or a locale, from a caller to its task. The values are serialized as
+ * text, which is sent with direct calls and stored with durable tasks.
+ */
+public interface CallerContext {
+
+    /** Propagates nothing. */
+    CallerContext NONE = new CallerContext() {
+        @Override
+        public String capture(String taskName) {
+            return "";
+        }
+
+        @Override
+        public void restore(String captured) {}
+
+        @Override
+        public void clear() {}
+    };
+
+    /** The maximum length of the serialized thread-local values without the user, in characters. */
+    int MAX_LENGTH = 8000;
+
+    /**
+     * Returns the current thread's values as one line of text, or an empty string if there are none.
+     *
+     * @throws org.hatask.TaskRejectedException if the values are longer than {@link #MAX_LENGTH}
+     */
+    String capture(String taskName);
+
+    /** Works like {@link #capture}, but returns only the values that may be written to the task store. */
+    default String captureForStore(String taskName) {
+        return capture(taskName);
+    }
+
+    /** Sets the captured values on the current thread, before an attempt. The attempt's TaskContext is current. */
+    void restore(String captured);
+
+    /** Works like {@link #restore}, for the result of {@link #captureForStore}. */
+    default void restoreFromStore(TaskDefinition task, String captured) {
+        restore(captured);
+    }
+
+    /** Removes all values from the current thread, after every attempt. */
+    void clear();
+
+    /** Returns a Mono that makes the call for each subscriber. During the call, {@link #capture} sees the subscriber's user. */
+    default Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+        return Mono.deferContextual(call);
+    }
+
+    /** Returns an executor whose threads have the current thread's user. Callbacks on the result of a call run there. */
+    default Executor withUser(Executor callbacks) {
+        return callbacks;
+    }
+
+    /** Returns the current thread's values that reactive code expects in the Reactor context. */
+    default Context reactorContext() {
+        return Context.empty();
+    }
+}

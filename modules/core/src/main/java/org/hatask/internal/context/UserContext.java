@@ -1,0 +1,209 @@
+package org.hatask.internal.context;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.hatask.FailedTask;
+import org.hatask.TaskContext;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.spi.TaskUserResolver;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.security.access.AccessDeniedException;
+import org.springframework.security.core.Authentication;
+import org.springframework.security.core.context.ReactiveSecurityContextHolder;
+import org.springframework.security.core.context.SecurityContext;
+import org.springframework.security.core.context.SecurityContextHolder;
+import org.springframework.security.core.context.SecurityContextHolderStrategy;
+import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Adds the caller's Spring Security user to another {@link CallerContext}. The captured text is that of the other
+ * context, followed by a tab and the user if there is one. Thread-safe.
+ */
+public final class UserContext implements CallerContext {
+
+    /** The holder of MODE_GLOBAL. The class is not public, and Spring Security has no method that returns the mode. */
+    private static final String GLOBAL_HOLDER =
+            "org.springframework.security.core.context.GlobalSecurityContextHolderStrategy";
+
+    private final CallerContext others;
+    private final AuthenticationCodec codec;
+    private final Supplier<Optional<SecurityContextHolderStrategy>> strategyBean;
+    private final ObjectProvider<TaskUserResolver> resolverBean;
+    private final boolean enabled;
+
+    /** The user of the {@code Mono} whose call the current thread is dispatching. */
+    private final ThreadLocal<@Nullable Optional<Authentication>> subscriber = new ThreadLocal<>();
+
+    /**
+     * @param strategyBean supplies the application's holder, which is used in addition to the static holder
+     * @param enabled whether users are propagated; if not, a user that another node has sent or stored is ignored
+     */
+    public UserContext(
+            CallerContext others,
+            AuthenticationCodec codec,
+            Supplier<Optional<SecurityContextHolderStrategy>> strategyBean,
+            ObjectProvider<TaskUserResolver> resolverBean,
+            boolean enabled) {
+        this.others = others;
+        this.codec = codec;
+        this.strategyBean = strategyBean;
+        this.resolverBean = resolverBean;
+        this.enabled = enabled;
+    }
+
+    /** Creates the context with the application's beans, which are looked up at their first use. */
+    public static CallerContext of(
+            CallerContext values, AuthenticationCodec codec, BeanFactory beans, boolean enabled) {
+        var strategy = beans.getBeanProvider(SecurityContextHolderStrategy.class);
+        return new UserContext(
+                values,
+                codec,
+                SingletonSupplier.of(() -> Optional.ofNullable(strategy.getIfUnique())),
+                beans.getBeanProvider(TaskUserResolver.class),
+                enabled);
+    }
+
+    @Override
+    public String capture(String taskName) {
+        return addUser(others.capture(taskName), user -> codec.write(taskName, user));
+    }
+
+    @Override
+    public String captureForStore(String taskName) {
+        return addUser(others.captureForStore(taskName), user -> codec.writeSummary(taskName, user));
+    }
+
+    private String addUser(String values, Function<Authentication, String> writer) {
+        Optional<Authentication> reactiveUser = subscriber.get();
+        Authentication user = reactiveUser != null ? reactiveUser.orElse(null) : currentUser();
+        return user == null ? values : values + "\t" + writer.apply(user);
+    }
+
+    private @Nullable Authentication currentUser() {
+        if (!enabled) {
+            return null;
+        }
+        Authentication user = strategyBean.get().map(UserContext::userOf).orElse(null);
+        return user != null ? user : userOf(SecurityContextHolder.getContextHolderStrategy());
+    }
+
+    private static @Nullable Authentication userOf(SecurityContextHolderStrategy holder) {
+        return isGlobal(holder) ? null : holder.getContext().getAuthentication();
+    }
+
+    /** With Spring Security's MODE_GLOBAL the user belongs to the whole process, and no task may replace that user. */
+    private static boolean isGlobal(SecurityContextHolderStrategy holder) {
+        return holder.getClass().getName().equals(GLOBAL_HOLDER);
+    }
+
+    @Override
+    public void restore(String captured) {
+        String task = TaskContext.find().map(TaskContext::taskName).orElse("unknown");
+        restoreOthers(captured).ifPresent(line -> setUser(codec.read(task, line)));
+    }
+
+    @Override
+    public void restoreFromStore(TaskDefinition task, String captured) {
+        restoreOthers(captured).ifPresent(line -> setUser(resolve(task, codec.readSummary(task.name(), line))));
+    }
+
+    /** Restores the other context, and returns the serialized user if there is one to restore. */
+    private Optional<String> restoreOthers(String captured) {
+        int tab = captured.indexOf('\t');
+        if (tab != 0) {
+            others.restore(tab < 0 ? captured : captured.substring(0, tab));
+        }
+        return tab >= 0 && enabled ? Optional.of(captured.substring(tab + 1)) : Optional.empty();
+    }
+
+    private @Nullable Authentication resolve(TaskDefinition task, UserSummary summary) {
+        TaskUserResolver resolver = resolverBean.getIfAvailable();
+        try {
+            return resolver == null ? summary.toAuthentication() : summary.resolveWith(resolver, task.name());
+        } catch (AccessDeniedException e) {
+            // A failure handler runs without the rejected user. Otherwise the rejection of a task could never be
+            // handled.
+            if (task.parameterTypes().equals(List.of(FailedTask.class))) {
+                return null;
+            }
+            throw e;
+        }
+    }
+
+    /** Sets the user of the current thread. Null removes the user. */
+    private void setUser(@Nullable Authentication user) {
+        setUser(SecurityContextHolder.getContextHolderStrategy(), user);
+        strategyBean.get().ifPresent(holder -> setUser(holder, user));
+    }
+
+    private static void setUser(SecurityContextHolderStrategy holder, @Nullable Authentication user) {
+        if (isGlobal(holder)) {
+            return;
+        }
+        if (user == null) {
+            holder.clearContext();
+        } else {
+            SecurityContext context = holder.createEmptyContext();
+            context.setAuthentication(user);
+            holder.setContext(context);
+        }
+    }
+
+    @Override
+    public void clear() {
+        setUser(null);
+        others.clear();
+    }
+
+    @Override
+    public Mono<?> deferCall(Function<ContextView, Mono<?>> call) {
+        if (!enabled) {
+            return Mono.deferContextual(call);
+        }
+        // A servlet application has the user on the thread that calls the method, and may subscribe on another thread.
+        Optional<Authentication> callingUser = Optional.ofNullable(currentUser());
+        return ReactiveSecurityContextHolder.getContext()
+                .mapNotNull(SecurityContext::getAuthentication)
+                .map(Optional::of)
+                .defaultIfEmpty(callingUser)
+                .flatMap(user -> Mono.deferContextual(context -> {
+                    subscriber.set(user);
+                    try {
+                        return call.apply(context);
+                    } finally {
+                        subscriber.remove();
+                    }
+                }));
+    }
+
+    @Override
+    public Executor withUser(Executor callbacks) {
+        Authentication user = currentUser();
+        if (user == null) {
+            return callbacks;
+        }
+        return callback -> callbacks.execute(() -> {
+            Authentication before = currentUser();
+            setUser(user);
+            try {
+                callback.run();
+            } finally {
+                setUser(before);
+            }
+        });
+    }
+
+    @Override
+    public Context reactorContext() {
+        Authentication user = currentUser();
+        return user == null ? Context.empty() : ReactiveSecurityContextHolder.withAuthentication(user);
+    }
+}

@@ -1,0 +1,166 @@
+package org.hatask.internal.definition;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.Label;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.asm.Type;
+import org.springframework.util.ClassUtils;
+
+/**
+ * Finds the calls on {@code this} in the bytecode of a class. Only a warning may depend on the result.
+ *
+ * <p>A call on {@code this} and a call on an injected proxy are the same instruction. To distinguish them, an instance follows the
+ * operand stack of one method, and marks the slots that hold {@code this}.
+ */
+final class CallsOnThis extends MethodVisitor implements Opcodes {
+
+    /**
+     * @param caller the class and the name of the calling method
+     * @param signature the name and the descriptor of the called method
+     */
+    record Call(String caller, String signature) {}
+
+    private final Consumer<String> onCall;
+    private final BitSet slotsWithThis = new BitSet();
+    private int depth;
+
+    private CallsOnThis(Consumer<String> onCall) {
+        super(SpringAsmInfo.ASM_VERSION);
+        this.onCall = onCall;
+    }
+
+    /** Returns the calls and method references in the methods and lambdas of the class, except for those on {@code super}. */
+    static Set<Call> in(Class<?> type) throws IOException {
+        Set<Call> calls = new LinkedHashSet<>();
+        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public @Nullable MethodVisitor visitMethod(
+                    int access, String name, String descriptor, String generics, String[] exceptions) {
+                // The compiler turns a lambda in the method m into a method such as lambda$m$0.
+                String caller = type.getName() + "." + name.replaceFirst("^lambda\\$(\\w+)\\$.*", "$1");
+                return (access & (ACC_STATIC | ACC_BRIDGE)) != 0
+                        ? null
+                        : new CallsOnThis(signature -> calls.add(new Call(caller, signature)));
+            }
+        };
+        try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
+            new ClassReader(file).accept(methods, ClassReader.SKIP_DEBUG);
+        }
+        return calls;
+    }
+
+    private void push(int slots) {
+        depth += slots;
+        slotsWithThis.clear(depth, Integer.MAX_VALUE);
+    }
+
+    /** Removes slots, and returns whether the lowest of them held {@code this}. */
+    private boolean pop(int slots) {
+        boolean wasThis = slotsWithThis.get(depth - slots);
+        push(-slots);
+        return wasThis;
+    }
+
+    /** Replaces the operands of a call with its result, and returns whether the first operand was {@code this}. */
+    private boolean invoke(String descriptor, int receiverSlots) {
+        int argumentSlots = Arrays.stream(Type.getArgumentTypes(descriptor))
+                .mapToInt(Type::getSize)
+                .sum();
+        boolean onThis = pop(receiverSlots + argumentSlots);
+        push(Type.getReturnType(descriptor).getSize());
+        return onThis;
+    }
+
+    @Override
+    public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+        boolean onThis = invoke(descriptor, opcode == INVOKESTATIC ? 0 : 1);
+        if (onThis && (opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE)) {
+            onCall.accept(name + descriptor);
+        }
+    }
+
+    @Override
+    public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
+        if (invoke(descriptor, 0) && arguments.length > 1 && arguments[1] instanceof Handle method) {
+            onCall.accept(method.getName() + method.getDesc());
+        }
+    }
+
+    /** Restores the depth at the target of a jump or a switch. */
+    @Override
+    public void visitFrame(int type, int localCount, Object[] locals, int stackCount, Object[] stack) {
+        int slots = Arrays.stream(stack, 0, stackCount)
+                .mapToInt(value -> LONG.equals(value) || DOUBLE.equals(value) ? 2 : 1)
+                .sum();
+        push(slots - depth);
+    }
+
+    @Override
+    public void visitVarInsn(int opcode, int variable) {
+        slotsWithThis.set(depth, opcode == ALOAD && variable == 0);
+        visitInsn(opcode);
+    }
+
+    @Override
+    public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
+        int size = Type.getType(descriptor).getSize();
+        pop(opcode == GETFIELD || opcode == PUTFIELD ? 1 : 0);
+        push(opcode == GETFIELD || opcode == GETSTATIC ? size : -size);
+    }
+
+    @Override
+    public void visitLdcInsn(Object value) {
+        push(value instanceof Long || value instanceof Double ? 2 : 1);
+    }
+
+    @Override
+    public void visitMultiANewArrayInsn(String descriptor, int dimensions) {
+        push(1 - dimensions);
+    }
+
+    @Override
+    public void visitIntInsn(int opcode, int operand) {
+        visitInsn(opcode);
+    }
+
+    @Override
+    public void visitTypeInsn(int opcode, String type) {
+        visitInsn(opcode);
+    }
+
+    @Override
+    public void visitJumpInsn(int opcode, Label target) {
+        visitInsn(opcode);
+    }
+
+    /** Changes the depth as chapter 6.5 of the JVM specification defines. */
+    @Override
+    public void visitInsn(int opcode) {
+        switch (opcode) {
+            case LCONST_0, LCONST_1, DCONST_0, DCONST_1, LLOAD, DLOAD, DUP2, DUP2_X1, DUP2_X2 -> push(2);
+            case ICONST_M1, ICONST_0, ICONST_1, ICONST_2, ICONST_3, ICONST_4, ICONST_5, BIPUSH, SIPUSH -> push(1);
+            case ACONST_NULL, FCONST_0, FCONST_1, FCONST_2, ILOAD, FLOAD, ALOAD, NEW -> push(1);
+            case DUP, DUP_X1, DUP_X2, I2L, I2D, F2L, F2D -> push(1);
+            case INEG, LNEG, FNEG, DNEG, I2F, L2D, F2I, D2L, I2B, I2C, I2S, CHECKCAST, INSTANCEOF -> {}
+            case NOP, SWAP, GOTO, RETURN, LALOAD, DALOAD, NEWARRAY, ANEWARRAY, ARRAYLENGTH -> {}
+            case LADD, LSUB, LMUL, LDIV, LREM, LAND, LOR, LXOR, DADD, DSUB, DMUL, DDIV, DREM -> pop(2);
+            case IF_ICMPEQ, IF_ICMPNE, IF_ICMPLT, IF_ICMPGE, IF_ICMPGT, IF_ICMPLE, IF_ACMPEQ, IF_ACMPNE -> pop(2);
+            case POP2, LSTORE, DSTORE, LRETURN, DRETURN -> pop(2);
+            case IASTORE, FASTORE, AASTORE, BASTORE, CASTORE, SASTORE, LCMP, DCMPL, DCMPG -> pop(3);
+            case LASTORE, DASTORE -> pop(4);
+            default -> pop(1);
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package org.hatask.internal.definition;
+
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.text.Durations;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+
+/** Converts a {@link Rate} to and from the text that annotations, properties and operators use, such as {@code 100/1m}. */
+public final class Rates {
+
+    private Rates() {}
+
+    /** @throws IllegalArgumentException if the text is not a valid rate; the message describes the expected form */
+    public static Rate parse(String text) {
+        String[] parts = text.split("/", -1);
+        try {
+            // Spring reads a number without a unit as milliseconds, which is unlikely to be meant here.
+            if (parts.length != 2 || parts[1].strip().matches("\\d*")) {
+                throw new IllegalArgumentException("no count or no unit");
+            }
+            return new Rate(
+                    Integer.parseInt(parts[0].strip()), DurationFormatterUtils.detectAndParse(parts[1].strip()));
+        } catch (IllegalArgumentException | ArithmeticException e) {
+            throw new IllegalArgumentException(
+                    "Use a count of at least 1 and a period between 1ms and 366d, such as 100/1m or 5/1s.", e);
+        }
+    }
+
+    public static String format(Rate rate) {
+        return rate.count() + "/" + Durations.format(rate.period());
+    }
+}

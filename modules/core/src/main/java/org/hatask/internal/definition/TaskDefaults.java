@@ -1,0 +1,12 @@
+package org.hatask.internal.definition;
+
+import java.time.Duration;
+
+/**
+ * The settings for tasks that declare no values of their own.
+ *
+ * @param timeout the maximum duration of one attempt of a call that is not stored as a durable task ({@code
+ *     ha.dispatch.timeout})
+ * @param slowAfter the duration after which an attempt counts as slow ({@code ha.failure-detection.slow-after})
+ */
+public record TaskDefaults(Duration timeout, Duration slowAfter) {}

@@ -1,0 +1,737 @@
+package org.hatask.internal.definition;
+
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.Balance;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.OffRole;
+import org.hatask.Retry;
+import org.hatask.Role;
+import org.hatask.Timing;
+import org.hatask.internal.cluster.Labels;
+import org.hatask.internal.codec.StateFormat;
+import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.context.event.EventListener;
+import org.springframework.core.GenericTypeResolver;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.format.annotation.DurationFormat;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.support.CronExpression;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.core.publisher.Mono;
+
+/**
+ * Builds task definitions from the {@link HaTask} annotations of a bean's class, with placeholders and configuration
+ * applied. Validates that every task can be intercepted, and that its arguments and result are serializable.
+ * Thread-safe.
+ */
+public final class TaskDefinitionFactory {
+
+    /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
+    private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
+
+    private static final int MAX_SLOTS = 100_000;
+
+    /** Annotations of methods that Spring calls. An annotation on the class does not make these methods tasks. */
+    private static final List<String> CONTAINER_CALLBACKS = List.of(
+            "jakarta.annotation.PostConstruct",
+            "jakarta.annotation.PreDestroy",
+            "org.springframework.beans.factory.annotation.Autowired",
+            "org.springframework.context.event.EventListener");
+
+    /** The valid names of groups. */
+    public static final Pattern GROUP = Pattern.compile("[A-Za-z0-9._-]{1,50}");
+
+    private final StateFormat format = new StateFormat(Integer.MAX_VALUE, List.of());
+    private final UnaryOperator<String> placeholders;
+    private final TaskDefaults defaults;
+    private final UnaryOperator<Role> roles;
+    private final Map<String, TaskOverride> overrides;
+    private final Balance defaultBalance;
+    private final @Nullable Map<String, Integer> partitions;
+
+    /**
+     * @param placeholders resolves <code>${…}</code>
+     * @param defaults the values for tasks whose annotation and configuration set none
+     * @param roles maps a declared role to the effective role in this cluster's topology
+     * @param overrides {@code ha.tasks}, by task name
+     * @param defaultBalance {@code ha.dispatch.balance}
+     * @param partitions the configured partition counts, by group; null if the topology has no groups
+     */
+    public TaskDefinitionFactory(
+            UnaryOperator<String> placeholders,
+            TaskDefaults defaults,
+            UnaryOperator<Role> roles,
+            Map<String, TaskOverride> overrides,
+            Balance defaultBalance,
+            @Nullable Map<String, Integer> partitions) {
+        this.placeholders = placeholders;
+        this.defaults = defaults;
+        this.roles = roles;
+        this.overrides = Map.copyOf(overrides);
+        this.defaultBalance = defaultBalance;
+        this.partitions = partitions;
+    }
+
+    /** Returns whether the class has a task. The check is cheap enough for every bean. */
+    public static boolean hasTasks(Class<?> beanClass) {
+        return AnnotationUtils.isCandidateClass(beanClass, HaTask.class)
+                && !annotatedMethods(beanClass).isEmpty();
+    }
+
+    /** Returns the methods that are declared as tasks, without validating them. */
+    public static Set<Method> taskMethods(Class<?> beanClass) {
+        return annotatedMethods(beanClass).keySet();
+    }
+
+    /**
+     * Returns the tasks of a bean, by method.
+     *
+     * @throws InvalidTaskException if a method is not a valid task
+     */
+    public Map<Method, TaskDefinition> definitions(String beanName, Class<?> anyClass) {
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        Map<Method, TaskDefinition> tasks = new LinkedHashMap<>();
+        annotatedMethods(beanClass)
+                .forEach((method, found) ->
+                        tasks.put(method, new TaskMethod(beanName, beanClass, method, found).definition()));
+        return tasks;
+    }
+
+    /** The annotation of a task, and whether the annotation is on the method rather than on a type. */
+    private record FoundAnnotation(HaTask annotation, boolean onMethod) {}
+
+    private static Map<Method, FoundAnnotation> annotatedMethods(Class<?> anyClass) {
+        // A CGLIB proxy overrides the methods, so inspect the original class.
+        Class<?> beanClass = ClassUtils.getUserClass(anyClass);
+        // Look up the type annotations only once, because this method runs for every bean during startup.
+        Map<Class<?>, HaTask> onTypes = annotatedTypes(beanClass);
+        return MethodIntrospector.selectMethods(beanClass, (Method method) -> {
+            HaTask onMethod = AnnotatedElementUtils.findMergedAnnotation(method, HaTask.class);
+            if (onMethod != null) {
+                return KotlinFunctions.isGeneratedOverload(method) ? null : new FoundAnnotation(onMethod, true);
+            }
+            if (onTypes.isEmpty() || !isBusinessMethod(method) || KotlinFunctions.isGeneratedOverload(method)) {
+                return null;
+            }
+            HaTask onType = annotationOfType(onTypes, beanClass, method);
+            return onType == null ? null : new FoundAnnotation(onType, false);
+        });
+    }
+
+    /** Returns the annotations on the class and on its interfaces, starting with the class. */
+    private static Map<Class<?>, HaTask> annotatedTypes(Class<?> beanClass) {
+        Map<Class<?>, HaTask> found = new LinkedHashMap<>();
+        Stream.concat(Stream.of(beanClass), Arrays.stream(ClassUtils.getAllInterfacesForClass(beanClass)))
+                .forEach(type -> {
+                    HaTask annotation = AnnotatedElementUtils.getMergedAnnotation(type, HaTask.class);
+                    if (annotation != null) {
+                        found.putIfAbsent(type, annotation);
+                    }
+                });
+        return found;
+    }
+
+    /**
+     * An annotation on a class applies to all public methods. An annotation on an interface applies to that interface's
+     * methods.
+     */
+    private static @Nullable HaTask annotationOfType(Map<Class<?>, HaTask> onTypes, Class<?> beanClass, Method method) {
+        for (Map.Entry<Class<?>, HaTask> each : onTypes.entrySet()) {
+            if (each.getKey() == beanClass || ClassUtils.hasMethod(each.getKey(), method)) {
+                return each.getValue();
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Returns whether an annotation on a type applies to the method. Methods that Java or Spring declare or call must
+     * be annotated individually.
+     */
+    private static boolean isBusinessMethod(Method method) {
+        return Modifier.isPublic(method.getModifiers())
+                && !Modifier.isStatic(method.getModifiers())
+                && !ReflectionUtils.isObjectMethod(method)
+                && !KotlinFunctions.isPropertyAccessor(method)
+                && !isFrameworkType(method.getDeclaringClass())
+                && CONTAINER_CALLBACKS.stream().noneMatch(name -> AnnotatedElementUtils.isAnnotated(method, name))
+                && Arrays.stream(ClassUtils.getAllInterfacesForClass(method.getDeclaringClass()))
+                        .filter(TaskDefinitionFactory::isFrameworkType)
+                        .noneMatch(type -> ClassUtils.hasMethod(type, method));
+    }
+
+    private static boolean isFrameworkType(Class<?> type) {
+        return type == Object.class
+                || type == AutoCloseable.class
+                || type.getName().startsWith("org.springframework.");
+    }
+
+    /** One annotated method, from which a definition is built. */
+    private final class TaskMethod {
+
+        private final String beanName;
+        private final Class<?> beanClass;
+        private final Method method;
+        private final HaTask annotation;
+        private final boolean onMethod;
+        private final String name;
+        private final TaskOverride override;
+        private final Set<Scheduled> schedules;
+
+        /** Names the method and its bean in error messages. */
+        private final String where;
+
+        TaskMethod(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
+            this.beanName = beanName;
+            this.beanClass = beanClass;
+            this.method = method;
+            this.annotation = found.annotation();
+            this.onMethod = found.onMethod();
+            String declared = placeholders.apply(annotation.name());
+            String prefix = declared.isBlank() ? beanName : declared;
+            this.name = onMethod && !declared.isBlank() ? declared : prefix + "." + KotlinFunctions.name(method);
+            this.override = overrides.getOrDefault(name, TaskOverride.NONE);
+            this.schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
+            this.where = "Method " + describe() + " of bean '" + beanName + "'";
+        }
+
+        TaskDefinition definition() {
+            KotlinFunctions.check(where, beanClass, method, or(override.offRole(), annotation.offRole()));
+            checkInterceptable();
+            checkReactive();
+            if (!OneLine.isClean(name)) {
+                throw invalid(
+                        "has a control character in its task name '" + OneLine.of(name) + "'.",
+                        "Set @HaTask(name) to a name without line breaks and invisible characters.");
+            }
+            RetrySettings retry = retry();
+            Role role = roles.apply(or(override.role(), annotation.role()));
+            if (role == Role.ALL) {
+                checkForAllNodes();
+            }
+            Delivery delivery = delivery();
+            String group = group(role);
+            OffRole offRole = or(override.offRole(), annotation.offRole());
+            List<Type> parameters = parameterTypes();
+            boolean async = returnsAsyncFuture()
+                    || CompletableFuture.class == method.getReturnType()
+                    || Mono.class == method.getReturnType();
+            Type result = resultType(async);
+            if (delivery == Delivery.DURABLE) {
+                parameters.forEach(type -> refuseCredentials("parameter", type));
+                refuseCredentials("result", result);
+            }
+            Duration ownTimeout = resolveDuration("timeout", override.timeout(), annotation.timeout());
+            Duration ownSlowAfter = resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
+            FlowDeclaration flow = new FlowDeclaration(where, name);
+            FlowSettings flowSettings =
+                    flow.read(annotation, override, BalanceSettings.keyParameter(where, method), placeholders);
+            refuseForAllNodes(
+                    role == Role.ALL && (flowSettings.limit() != null || flowSettings.priority() != 0),
+                    "has a limit or a priority, although its calls never wait for each other",
+                    "Remove the limit and the priority");
+            TaskDefinition definition = new TaskDefinition(
+                    name,
+                    formerNames(),
+                    beanName,
+                    method,
+                    role,
+                    group,
+                    requires(),
+                    flowSettings,
+                    taskName(override.then(), annotation.then()),
+                    taskName(override.onFailure(), annotation.onFailure()),
+                    retry,
+                    or(override.onNodeLoss(), annotation.onNodeLoss()),
+                    or(ownTimeout, defaults.timeout()),
+                    // The wait for a busy key must not mark the master as slow.
+                    or(ownSlowAfter, flowSettings.isOrdered() ? TaskDefinition.NO_LIMIT : defaultSlowAfter(ownTimeout)),
+                    new TaskDefinition.RunLimits(
+                            or(ownTimeout, TaskDefinition.NO_LIMIT),
+                            or(ownSlowAfter, TaskDefinition.NO_LIMIT),
+                            NodeConcurrency.find(beanName, beanClass, method, placeholders),
+                            slots(delivery)),
+                    offRole,
+                    delivery,
+                    group.isEmpty()
+                            ? balance(role, delivery)
+                            : new BalanceSettings(defaultBalance, partitionKey(group)),
+                    !schedules.isEmpty(),
+                    timings(),
+                    initialDelay(),
+                    or(override.misfire(), annotation.misfire()),
+                    async || suspendsForResult(delivery, result),
+                    parameters,
+                    result,
+                    signature(parameters, result));
+            flow.check(definition);
+            return definition;
+        }
+
+        private int slots(Delivery delivery) {
+            int slots = or(override.slots(), annotation.slots());
+            check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
+            boolean isStored = delivery == Delivery.DURABLE || !schedules.isEmpty();
+            check("slots", slots, slots == 0 || isStored, "0 unless the task is durable or scheduled");
+            return slots;
+        }
+
+        /** A durable function without a result returns as soon as its task is stored, as a void method does. */
+        private boolean suspendsForResult(Delivery delivery, Type result) {
+            return KotlinFunctions.isSuspending(method) && (delivery != Delivery.DURABLE || result != void.class);
+        }
+
+        /** Rejects the settings that contradict one direct call on every node. */
+        private void checkForAllNodes() {
+            refuseForAllNodes(
+                    method.getReturnType() != void.class,
+                    "does not return void, and one call cannot return the results of several nodes",
+                    "Return void");
+            refuseForAllNodes(
+                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE,
+                    "is durable, and only one node executes a durable task",
+                    "Call this task as a direct task from a second, durable task");
+            refuseForAllNodes(
+                    !schedules.isEmpty(),
+                    "is scheduled",
+                    "Remove @HaTask, so that Spring runs the schedule on every node");
+            refuseForAllNodes(
+                    or(override.balance(), annotation.balance()) != Balance.DEFAULT,
+                    "sets balance, although no node is chosen",
+                    "Remove balance");
+            refuseForAllNodes(
+                    or(override.offRole(), annotation.offRole()) != OffRole.FORWARD,
+                    "sets offRole, which keeps a call on the calling node",
+                    "Remove offRole");
+        }
+
+        private void refuseForAllNodes(boolean conflicts, String problem, String remedy) {
+            if (conflicts) {
+                throw invalid("has the role ALL but " + problem + ".", remedy + ", or choose another role.");
+            }
+        }
+
+        private void checkInterceptable() {
+            int modifiers = method.getModifiers();
+            String kind = Modifier.isPrivate(modifiers)
+                    ? "private"
+                    : Modifier.isStatic(modifiers) ? "static" : Modifier.isFinal(modifiers) ? "final" : null;
+            if (kind != null) {
+                throw invalid(
+                        "is annotated with @HaTask but is " + kind + ", so calls cannot be intercepted.",
+                        "Make the method public, and neither static nor final.");
+            }
+            if (Modifier.isFinal(beanClass.getModifiers()) && beanClass.getInterfaces().length == 0) {
+                throw invalid(
+                        "is annotated with @HaTask but its class is final, so calls cannot be intercepted.",
+                        "Remove 'final' from class " + beanClass.getName()
+                                + " (a record is final, too), or let it implement an interface with the method.");
+            }
+        }
+
+        /** Returns whether the method returns the plain {@code Future} that {@code @Async} methods often declare. */
+        private boolean returnsAsyncFuture() {
+            return method.getReturnType() == Future.class
+                    && (AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                            || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class));
+        }
+
+        /**
+         * Rejects a stream such as a {@code Flux}, which would have to stay open between two nodes. A scheduled {@code
+         * Mono} is rejected because Spring subscribes to the {@code Mono} itself.
+         */
+        private void checkReactive() {
+            Class<?> result = method.getReturnType();
+            if (result != Mono.class && Publisher.class.isAssignableFrom(result)) {
+                throw invalid(
+                        "returns " + result.getName() + ", but a stream cannot be sent to another node.",
+                        "Return a Mono instead, such as flux.collectList().");
+            }
+            if (result == Mono.class && !schedules.isEmpty()) {
+                throw invalid(
+                        "is annotated with @HaTask and with @Scheduled but returns a Mono.",
+                        "Let the scheduled method return void, and call mono.block() inside the method.");
+            }
+        }
+
+        /** Returns the timings of the schedule, without the disabled ones. */
+        private List<Timing> timings() {
+            List<Timing> timings = new ArrayList<>();
+            for (Scheduled schedule : schedules) {
+                String cron = placeholders.apply(schedule.cron());
+                Duration rate = resolveDuration(schedule.fixedRateString(), schedule.fixedRate(), schedule.timeUnit());
+                Duration delay =
+                        resolveDuration(schedule.fixedDelayString(), schedule.fixedDelay(), schedule.timeUnit());
+                Duration interval = rate != null ? rate : delay;
+                if (cron.isBlank() && (interval == null || interval.compareTo(Timing.SHORTEST) < 0)) {
+                    throw invalid(
+                            "has @Scheduled without a cron expression or an interval of at least 1ms.",
+                            "Set cron, fixedRate or fixedDelay. To run a method once on each new master, remove @HaTask and annotate its bean with @MasterOnly.");
+                }
+                if (interval != null) {
+                    timings.add(new Timing(null, null, rate, rate != null ? null : delay));
+                } else if (!cron.equals(Scheduled.CRON_DISABLED)) {
+                    timings.add(cron(cron, placeholders.apply(schedule.zone())));
+                }
+            }
+            return timings;
+        }
+
+        private Timing cron(String cron, String zone) {
+            try {
+                CronExpression.parse(cron);
+                return new Timing(cron, zone.isBlank() ? null : ZoneId.of(zone), null, null);
+            } catch (IllegalArgumentException | DateTimeException e) {
+                throw invalid(
+                        "has an invalid schedule: " + e.getMessage() + ".",
+                        "Use the form @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\")."
+                                + " The fields are second, minute, hour, day, month and weekday.");
+            }
+        }
+
+        private Duration initialDelay() {
+            return schedules.stream()
+                    .map(schedule -> resolveDuration(
+                            schedule.initialDelayString(), schedule.initialDelay(), schedule.timeUnit()))
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse(Duration.ZERO);
+        }
+
+        /**
+         * Parses a duration attribute of {@code @Scheduled} as Spring does. Returns null if the attribute is not set.
+         */
+        private @Nullable Duration resolveDuration(String text, long number, TimeUnit unit) {
+            String declared = placeholders.apply(text);
+            if (declared.isBlank()) {
+                return number < 0 ? null : Duration.of(number, unit.toChronoUnit());
+            }
+            try {
+                return DurationFormatterUtils.detectAndParse(
+                        declared, DurationFormat.Unit.fromChronoUnit(unit.toChronoUnit()));
+            } catch (IllegalArgumentException e) {
+                throw invalid(
+                        "has an invalid schedule: '" + declared + "' is not a duration.",
+                        "Use a value such as 500ms, 30s or 10m.");
+            }
+        }
+
+        private Set<String> requires() {
+            List<String> declared = or(override.requires(), List.of(annotation.requires()));
+            Set<String> labels = Labels.parse(declared.stream().map(placeholders));
+            check("requires", labels, Labels.areValid(labels), Labels.SYNTAX);
+            return labels;
+        }
+
+        /** Returns the name of another task, or null for none. An empty name in the configuration overrides the annotation. */
+        private @Nullable String taskName(@Nullable String configured, String annotated) {
+            String other = configured != null ? configured : placeholders.apply(annotated);
+            return other.isBlank() ? null : other.strip();
+        }
+
+        private List<String> formerNames() {
+            List<String> configured = override.formerNames();
+            List<String> declared = configured != null
+                    ? configured
+                    : Stream.of(annotation.formerNames()).map(placeholders).toList();
+            if (declared.stream().anyMatch(String::isBlank)) {
+                throw invalid(
+                        "has an empty former name.",
+                        "Give the full former name of the task, such as formerNames = \"beanName.methodName\".");
+            }
+            // An annotation on a type gives only the prefix of the task names, as with the current name.
+            String suffix = configured != null || onMethod ? "" : "." + KotlinFunctions.name(method);
+            return declared.stream().map(former -> former + suffix).toList();
+        }
+
+        /** A long timeout implies a long-running task, whose calls must not mark their node as slow. */
+        private Duration defaultSlowAfter(@Nullable Duration ownTimeout) {
+            return ownTimeout != null && ownTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
+                    ? Durations.max(defaults.slowAfter(), ownTimeout.dividedBy(2))
+                    : defaults.slowAfter();
+        }
+
+        /** Returns the duration that the task declares, or null if it declares none. */
+        private @Nullable Duration resolveDuration(String attribute, @Nullable Duration configured, String annotated) {
+            Duration time = configured;
+            if (time == null) {
+                String declared = placeholders.apply(annotated);
+                if (declared.isBlank()) {
+                    return null;
+                }
+                time = parseDuration(attribute, declared);
+            }
+            check(
+                    attribute,
+                    time,
+                    !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
+                    "more than zero and less than 290 years");
+            return Durations.min(time, TaskDefinition.NO_LIMIT);
+        }
+
+        /**
+         * Returns the task's group, which is a separate mastership whose keys may be divided into partitions with one
+         * master each. Returns an empty string for the master of the cluster. An empty group in the configuration
+         * overrides the annotation.
+         */
+        private String group(Role role) {
+            String group = override.group() != null ? override.group() : placeholders.apply(annotation.group());
+            boolean hasKey = BalanceSettings.keyParameter(where, method) != BalanceSettings.NO_KEY;
+            if (group.isEmpty()) {
+                return group;
+            }
+            if (role != Role.MASTER) {
+                throw invalid(
+                        "has the group '" + group + "', which requires the role MASTER, but has the role " + role + ".",
+                        "Remove the group, or set role = MASTER in the annotation or with ha.tasks.\"[" + name
+                                + "]\".role.");
+            }
+            if (!GROUP.matcher(group).matches()) {
+                throw invalid(
+                        "has the invalid group name '" + group + "'.",
+                        "Use up to 50 letters, digits, dots, hyphens and underscores.");
+            }
+            // This topology has no groups, so the cluster's master executes the task.
+            if (partitions == null) {
+                return "";
+            }
+            boolean isStored =
+                    or(override.delivery(), annotation.delivery()) == Delivery.DURABLE || !schedules.isEmpty();
+            if (hasKey && !isStored && !partitions.containsKey(group)) {
+                throw invalid(
+                        "has a parameter with @TaskKey, but the number of partitions of group '" + group
+                                + "' is not set.",
+                        "Set ha.groups." + group
+                                + ".partitions=64, with the same value on every node. Allow several partitions for each node.");
+            }
+            int partitionCount = partitions.getOrDefault(group, 1);
+            if (partitionCount > 1 && (!hasKey || isStored)) {
+                throw invalid(
+                        "has the group '" + group + "' with " + partitionCount + " partitions, but "
+                                + (hasKey ? "is durable or scheduled." : "no parameter selects the partition."),
+                        hasKey
+                                ? "Move the group and the key to a second task with delivery = DIRECT, and call that task from"
+                                        + " this method."
+                                : "Annotate the key parameter with @TaskKey, or use another group.");
+            }
+            return group;
+        }
+
+        /**
+         * Returns the delivery, and rejects a durable task that returns a plain value. Its caller cannot block for the
+         * value, because the task may finish long after the caller has stopped.
+         */
+        private Delivery delivery() {
+            Delivery delivery = or(override.delivery(), annotation.delivery());
+            Class<?> result = method.getReturnType();
+            if (delivery == Delivery.DURABLE
+                    && result != void.class
+                    && !KotlinFunctions.isSuspending(method)
+                    && AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
+                throw invalid(
+                        "is a durable event listener but returns " + result.getName()
+                                + ". The returned event would be lost if the publishing node stopped.",
+                        "Return void, and publish further events in the method with an ApplicationEventPublisher.");
+            }
+            if (delivery == Delivery.DURABLE
+                    && !returnsAsyncFuture()
+                    && result != void.class
+                    && result != CompletableFuture.class
+                    && !KotlinFunctions.isSuspending(method)) {
+                throw invalid(
+                        "is a durable task but returns " + result.getName() + ".",
+                        "Return void or a CompletableFuture of the value, or remove delivery = DURABLE (or ha.tasks.\"["
+                                + name + "]\".delivery).");
+            }
+            return delivery;
+        }
+
+        /**
+         * Returns the index of the parameter that selects the partition. In a group with one partition, no parameter
+         * does.
+         */
+        private int partitionKey(String group) {
+            return partitions != null && partitions.getOrDefault(group, 1) > 1
+                    ? BalanceSettings.keyParameter(where, method)
+                    : BalanceSettings.NO_KEY;
+        }
+
+        private BalanceSettings balance(Role role, Delivery delivery) {
+            Balance declared = or(override.balance(), annotation.balance());
+            Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
+            int keyParameter = BalanceSettings.keyParameter(where, method);
+            if (delivery == Delivery.DURABLE) {
+                checkNotBalanced(declared);
+                return new BalanceSettings(balance, keyParameter);
+            }
+            // No node is chosen for a MASTER or ALL task, so it needs no key if the strategy is merely the default.
+            if (balance == Balance.CONSISTENT_HASH
+                    && keyParameter == BalanceSettings.NO_KEY
+                    && (role == Role.ANY || role == Role.WORKER || declared == balance)) {
+                throw invalid(
+                        "is balanced by consistent hash but has no key parameter.",
+                        "Annotate the key parameter with @TaskKey, or choose another strategy with"
+                                + " @HaTask(balance = …), ha.tasks.\"[" + name + "]\".balance or ha.dispatch.balance.");
+            }
+            return new BalanceSettings(balance, keyParameter);
+        }
+
+        /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
+        private void checkNotBalanced(Balance declared) {
+            if (declared != Balance.DEFAULT) {
+                throw invalid(
+                        "is a durable task with balance = " + declared
+                                + ", but durable tasks are not balanced: each node claims tasks when it has free slots.",
+                        "Remove balance from @HaTask (or ha.tasks.\"[" + name
+                                + "]\".balance), or remove delivery = DURABLE (or ha.tasks.\"[" + name
+                                + "]\".delivery).");
+            }
+        }
+
+        private RetrySettings retry() {
+            Retry declared = annotation.retry();
+            TaskOverride.RetryOverride configured = or(override.retry(), TaskOverride.RetryOverride.NONE);
+            RetrySettings retry = new RetrySettings(
+                    or(configured.maxAttempts(), declared.maxAttempts()),
+                    pause("retry.delay", configured.delay(), declared.delay()),
+                    or(configured.multiplier(), declared.multiplier()),
+                    pause("retry.max-delay", configured.maxDelay(), declared.maxDelay()),
+                    or(configured.jitter(), declared.jitter()),
+                    or(configured.retryFor(), List.of(declared.retryFor())),
+                    or(configured.noRetryFor(), List.of(declared.noRetryFor())));
+            check("retry.max-attempts", retry.maxAttempts(), retry.maxAttempts() >= 1, "at least 1");
+            check("retry.multiplier", retry.multiplier(), retry.multiplier() >= 1, "at least 1");
+            check(
+                    "retry.jitter",
+                    retry.jitter(),
+                    retry.jitter() >= 0 && retry.jitter() < 1,
+                    "at least 0 and less than 1");
+            return retry;
+        }
+
+        private @Nullable Duration pause(String attribute, @Nullable Duration configured, String declared) {
+            String text = placeholders.apply(declared);
+            Duration pause = configured != null || text.isEmpty() ? configured : parseDuration(attribute, text);
+            if (pause != null) {
+                check(attribute, pause, !pause.isNegative(), "zero or more");
+            }
+            return pause;
+        }
+
+        private static <T> T or(@Nullable T override, T fallback) {
+            return override != null ? override : fallback;
+        }
+
+        private void check(String attribute, Object value, boolean valid, String expected) {
+            if (!valid) {
+                throw invalid(
+                        "has " + attribute + " = "
+                                + (value instanceof Duration duration ? Durations.format(duration) : value) + ".",
+                        "The value must be " + expected + ". Set it in the annotation or with ha.tasks.\"[" + name
+                                + "]\"." + attribute + ".");
+            }
+        }
+
+        private Duration parseDuration(String attribute, String text) {
+            try {
+                return DurationFormatterUtils.detectAndParse(text);
+            } catch (IllegalArgumentException e) {
+                throw invalid(
+                        "has " + attribute + " = '" + text + "', which is not a duration.",
+                        "Use a value such as 500ms, 30s or 10m.");
+            }
+        }
+
+        private List<Type> parameterTypes() {
+            List<Type> types = new ArrayList<>();
+            Type[] declared = KotlinFunctions.parameterTypes(method);
+            for (int i = 0; i < declared.length; i++) {
+                Type type = GenericTypeResolver.resolveType(declared[i], beanClass);
+                requireSerializable(method.getParameters()[i].getName(), type);
+                types.add(type);
+            }
+            return types;
+        }
+
+        private Type resultType(boolean async) {
+            Type declared = GenericTypeResolver.resolveType(KotlinFunctions.returnType(method), beanClass);
+            if (!async && Future.class.isAssignableFrom(method.getReturnType())) {
+                throw invalid(
+                        "returns " + method.getReturnType().getName() + ", which cannot be sent to another node.",
+                        "Return the value itself, void, or a CompletableFuture or Mono of the value.");
+            }
+            Type type = async ? ResolvableType.forType(declared).getGeneric(0).getType() : declared;
+            if (type != void.class && type != Void.class) {
+                requireSerializable("result", type);
+            }
+            return type;
+        }
+
+        private void requireSerializable(String label, Type type) {
+            String problem = format.findProblem(label, type);
+            if (problem != null) {
+                throw invalid(
+                        "cannot be called on another node: " + problem + ".",
+                        "Pass only the data that the method needs, for example as a record, or declare the field"
+                                + " transient to exclude it from serialization.");
+            }
+        }
+
+        private void refuseCredentials(String label, Type type) {
+            for (Class<?> declared : format.declaredClasses(type)) {
+                if (CredentialTypes.includes(declared)) {
+                    throw invalid(
+                            "is durable and would store credentials: its " + label + " of type " + type.getTypeName()
+                                    + " is or contains a " + declared.getName() + ".",
+                            "Use the user's name or id instead, or declare the field transient. The task already runs as its caller, and a TaskUserResolver bean can load the principal.");
+                }
+            }
+        }
+
+        private static String signature(List<Type> parameters, Type result) {
+            return parameters.stream().map(Type::getTypeName).collect(Collectors.joining(",", "(", ")"))
+                    + result.getTypeName();
+        }
+
+        private String describe() {
+            return method.getDeclaringClass().getSimpleName() + "." + KotlinFunctions.name(method) + "("
+                    + Arrays.stream(method.getParameterTypes())
+                            .map(Class::getSimpleName)
+                            .collect(Collectors.joining(", "))
+                    + ")";
+        }
+
+        private InvalidTaskException invalid(String problem, String remedy) {
+            return new InvalidTaskException(where + " " + problem, remedy);
+        }
+    }
+}

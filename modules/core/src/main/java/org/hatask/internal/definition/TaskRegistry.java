@@ -1,0 +1,139 @@
+package org.hatask.internal.definition;
+
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.cluster.TaskLimit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tasks of this node by name. A renamed task is also found by its <em>former names</em>, which stored tasks and
+ * nodes of an earlier application version still use. Immutable.
+ */
+public final class TaskRegistry {
+
+    private final Map<String, TaskDefinition> tasks;
+
+    /** The tasks by their names and former names. */
+    private final Map<String, TaskDefinition> byAnyName = new HashMap<>();
+
+    private final List<TaskLimit> limits;
+    private final @Nullable TaskDefinition defaultFailureHandler;
+
+    /** Creates a registry without {@code ha.limits} and {@code ha.durable.on-failure}. */
+    public TaskRegistry(Collection<TaskDefinition> definitions) {
+        this(definitions, Map.of(), null);
+    }
+
+    /**
+     * @param definitions tasks with different names
+     * @param configuredLimits {@code ha.limits}, by limit name
+     * @param onFailure {@code ha.durable.on-failure}, or null
+     * @throws InvalidTaskException if a former name is not unique, or a limit, a {@code then} or a failure handler is invalid
+     */
+    public TaskRegistry(
+            Collection<TaskDefinition> definitions,
+            Map<String, LimitSettings> configuredLimits,
+            @Nullable String onFailure) {
+        Map<String, TaskDefinition> byName = new TreeMap<>();
+        definitions.forEach(task -> byName.put(task.name(), task));
+        this.tasks = Collections.unmodifiableMap(byName);
+        byAnyName.putAll(byName);
+        byName.values().forEach(task -> task.formerNames().forEach(former -> addFormerName(former, task)));
+        this.limits = DeclaredLimits.of(byName.values(), configuredLimits);
+        this.defaultFailureHandler = onFailure == null ? null : byAnyName.get(onFailure);
+        new FollowUpCheck(this).check(onFailure);
+    }
+
+    /** Returns the task that {@code ha.durable.on-failure} names. */
+    public Optional<TaskDefinition> defaultFailureHandler() {
+        return Optional.ofNullable(defaultFailureHandler);
+    }
+
+    private void addFormerName(String former, TaskDefinition task) {
+        TaskDefinition other = byAnyName.putIfAbsent(former, task);
+        if (other != null) {
+            throw new InvalidTaskException(
+                    "Task '" + task + "' has the former name '" + former + "', which is also "
+                            + (other.name().equals(former) ? "the name" : "a former name") + " of task '" + other
+                            + "'.",
+                    "Remove the name from formerNames (or ha.tasks.\"[" + task
+                            + "]\".former-names). Stored tasks of one name can belong to only one method.");
+        }
+    }
+
+    /** Finds a task by its name or a former name. */
+    public Optional<TaskDefinition> find(String name) {
+        return Optional.ofNullable(byAnyName.get(name));
+    }
+
+    /** Returns the current name of the task with this name or former name, or the argument if there is no such task. */
+    public String currentName(String name) {
+        return find(name).map(TaskDefinition::name).orElse(name);
+    }
+
+    /** Returns all names of the task with this name or former name, or only the argument if there is no such task. */
+    public List<String> names(String name) {
+        return find(name).map(TaskDefinition::names).orElse(List.of(name));
+    }
+
+    /** Returns the limits that this node declares for its stored tasks, ordered by name. */
+    public List<TaskLimit> limits() {
+        return limits;
+    }
+
+    /** Returns all tasks, ordered by name. */
+    public Collection<TaskDefinition> all() {
+        return tasks.values();
+    }
+
+    /**
+     * Returns the partition count of each group that a task uses. A group is a separate mastership, and each of its
+     * partitions has one master.
+     *
+     * @param partitions the partition counts of the groups that have more than one partition
+     */
+    public Map<String, Integer> groups(Map<String, Integer> partitions) {
+        return tasks.values().stream()
+                .map(TaskDefinition::group)
+                .filter(group -> !group.isEmpty())
+                .distinct()
+                .collect(Collectors.toMap(group -> group, group -> partitions.getOrDefault(group, 1)));
+    }
+
+    /**
+     * Returns the declarations on which the nodes of a cluster must agree.
+     *
+     * @param partitions the partition counts of the groups that have more than one partition
+     */
+    public Placements placements(Map<String, Integer> partitions) {
+        Map<String, String> placements = new TreeMap<>();
+        all().forEach(task -> task.names().forEach(name -> placements.put(name, task.placement())));
+        return new Placements(placements, groups(partitions));
+    }
+
+    /** Returns the signatures of all tasks, by their names and former names. */
+    public Map<String, String> signatures() {
+        return byAnyName.entrySet().stream().collect(Collectors.toMap(Map.Entry::getKey, task -> task.getValue()
+                .signature()));
+    }
+
+    /** Returns how many runs of the task a node executes at once, or null if its method sets no limit. */
+    public @Nullable NodeConcurrency concurrency(String name) {
+        return find(name).map(task -> task.runLimits().concurrency()).orElse(null);
+    }
+
+    /** Returns the number of slots by name, for the tasks that do not use the shared slots. */
+    public Map<String, Integer> ownSlots() {
+        return all().stream()
+                .filter(task -> task.runLimits().slots() > 0)
+                .collect(Collectors.toMap(
+                        TaskDefinition::name, task -> task.runLimits().slots()));
+    }
+}

@@ -1,0 +1,247 @@
+package org.hatask.internal.execute.pool;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Shares threads among tasks so that a slow task cannot starve the others. A <em>job</em> is the work of one attempt,
+ * and occupies one <em>slot</em> while it runs. Each task has its own queue of jobs. A thread that has finished a job
+ * serves the queues in round-robin order, within the limits of {@link FairShares}.
+ *
+ * <p>Waking a thread is the largest cost of a short call, so at most one thread is being woken at a time. That thread
+ * takes the next job, and wakes another thread first if more jobs can start. Under load, the threads that are already
+ * awake take most jobs.
+ *
+ * <p>Synchronization on {@link #queuesByTask} guards the queues, the slots and the flags.
+ */
+public final class FairPool {
+
+    private static final Logger log = LoggerFactory.getLogger(FairPool.class);
+
+    private final FairShares slots;
+    private final Map<String, Deque<Runnable>> queuesByTask = new LinkedHashMap<>();
+
+    /** The job that the current thread is running. */
+    private final ThreadLocal<@Nullable PoolJob> currentJob = new ThreadLocal<>();
+
+    private volatile int waitingCount;
+    private boolean isWakingThread;
+    private boolean closed;
+
+    private final Executor threads;
+    private final boolean reuseThreads;
+
+    /** A job that occupies a slot. */
+    private static final class PoolJob {
+
+        private final String task;
+        private final Runnable body;
+        private boolean slotReleased;
+
+        PoolJob(String task, Runnable body) {
+            this.task = task;
+            this.body = body;
+        }
+    }
+
+    /**
+     * @param maxThreadsPerTask the maximum number of threads for one task, at least 1; see {@link FairShares}
+     * @param threads must run each command immediately
+     * @param reuseThreads whether a thread continues with the next job instead of ending
+     */
+    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
+        this.slots = new FairShares(maxThreadsPerTask);
+        this.threads = threads;
+        this.reuseThreads = reuseThreads;
+    }
+
+    /**
+     * Runs the job as soon as its task has a free slot.
+     *
+     * @throws RejectedExecutionException if the pool is closed
+     */
+    public void execute(String task, Runnable body) {
+
+        synchronized (queuesByTask) {
+            if (closed) {
+                throw new RejectedExecutionException("The pool is closed");
+            }
+
+            queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
+            waitingCount++;
+            PoolJob ownJob = currentJob.get();
+            // If the current thread has released its slot early, its job is about to return, so that thread can take
+            // the new job.
+            if (isWakingThread || ownJob != null && ownJob.slotReleased || !slots.hasAvailable(task)) {
+                return; // A waking thread, or the next thread to finish, will take the job.
+            }
+            isWakingThread = true;
+        }
+        wake();
+    }
+
+    /** Removes the job from the queue, unless the job has already started. */
+    public void remove(String task, Runnable body) {
+        synchronized (queuesByTask) {
+            Deque<Runnable> queue = queuesByTask.get(task);
+            if (queue != null && queue.remove(body)) {
+                waitingCount--;
+                if (queue.isEmpty()) {
+                    queuesByTask.remove(task);
+                }
+            }
+        }
+    }
+
+    /**
+     * Frees the slot of the current job before the job returns, so that work triggered by its outcome can use the slot.
+     * Does nothing if the current thread is not running this job.
+     */
+    public void releaseSlotEarly(Runnable body) {
+        PoolJob ownJob = currentJob.get();
+        if (ownJob != null && ownJob.body == body) {
+            release(ownJob);
+        }
+    }
+
+    private void release(PoolJob job) {
+        synchronized (queuesByTask) {
+            if (!job.slotReleased) {
+                slots.release(job.task);
+                job.slotReleased = true;
+            }
+        }
+    }
+
+    private void wake() {
+        try {
+            threads.execute(() -> runJobs(next(null)));
+        } catch (RuntimeException | Error e) {
+            synchronized (queuesByTask) {
+                isWakingThread = false;
+                if (closed) {
+                    return;
+                }
+            }
+            log.error(
+                    "No thread could be started for waiting tasks; trying again shortly."
+                            + " If this repeats, check the memory and the thread limit of the process",
+                    e);
+        }
+    }
+
+    /**
+     * Wakes a thread if waiting work could start. The watchdog of {@code TaskExecutor} also calls this method
+     * periodically, in case a thread failed or could not be started.
+     */
+    public void resume() {
+        synchronized (queuesByTask) {
+            if (isWakingThread || waitingCount == 0 || !canStartAny()) {
+                return;
+            }
+            isWakingThread = true;
+        }
+        wake();
+    }
+
+    private void runJobs(@Nullable PoolJob first) {
+        for (PoolJob job = first; job != null; job = reuseThreads ? next(job) : null) {
+            try {
+                currentJob.set(job);
+                job.body.run();
+            } catch (RuntimeException | Error e) {
+                release(job);
+                log.error(
+                        "Unexpected error on a thread of task {}; the thread continues."
+                                + " Unless the error is an OutOfMemoryError, report it as a bug of HA Task",
+                        job.task,
+                        e);
+            } finally {
+                currentJob.remove();
+                // Clears the interrupt flag, which must not affect the next task.
+                Thread.interrupted();
+            }
+        }
+        if (!reuseThreads && first != null) {
+            release(first);
+            resume();
+        }
+    }
+
+    /** Frees the slot of the finished job, if any, and returns the next job for the current thread. */
+    private @Nullable PoolJob next(@Nullable PoolJob finishedJob) {
+        PoolJob next;
+        boolean wake;
+        synchronized (queuesByTask) {
+            if (finishedJob == null) {
+                isWakingThread = false;
+            } else {
+                release(finishedJob);
+            }
+            next = poll();
+            wake = next != null && !isWakingThread && canStartAny();
+            isWakingThread |= wake;
+        }
+        if (wake) {
+            wake();
+        }
+        return next;
+    }
+
+    /**
+     * Takes the first waiting job whose task has a free slot, and moves that task to the end of the round-robin order.
+     */
+    private @Nullable PoolJob poll() {
+        for (Map.Entry<String, Deque<Runnable>> entry : queuesByTask.entrySet()) {
+            String task = entry.getKey();
+            if (slots.hasAvailable(task)) {
+                Deque<Runnable> queue = entry.getValue();
+                PoolJob job = new PoolJob(task, queue.getFirst());
+                slots.forceAcquire(task);
+                queue.removeFirst();
+                waitingCount--;
+                queuesByTask.remove(task);
+                if (!queue.isEmpty()) {
+                    queuesByTask.put(task, queue);
+                }
+                return job;
+            }
+        }
+        return null;
+    }
+
+    private boolean canStartAny() {
+        for (String task : queuesByTask.keySet()) {
+            if (slots.hasAvailable(task)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the number of jobs that are waiting for a thread. */
+    public int waiting() {
+        return waitingCount;
+    }
+
+    /** Starts no more work, and returns the work that was still waiting. */
+    List<Runnable> close() {
+        List<Runnable> unstarted = new ArrayList<>();
+        synchronized (queuesByTask) {
+            closed = true;
+            queuesByTask.values().forEach(unstarted::addAll);
+            queuesByTask.clear();
+            waitingCount = 0;
+        }
+        return unstarted;
+    }
+}

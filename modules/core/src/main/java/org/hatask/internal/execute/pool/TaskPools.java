@@ -1,0 +1,127 @@
+package org.hatask.internal.execute.pool;
+
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.EngineThreads;
+
+/**
+ * Owns the threads that run attempts, and the pools that limit how many of them run. All pools share the same threads.
+ * Each source of attempts (this node, another node or the task store) and each depth has its own
+ * pool, so that none can starve another. Thread-safe.
+ */
+public final class TaskPools {
+
+    /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
+    public static final int MAX_SHALLOW_DEPTH = 4;
+
+    /** As many as Tomcat has request threads by default, so that each request can wait for a future of its own. */
+    private static final int LOCAL_THREADS = 200;
+
+    private static final int DEEP_THREADS = 16;
+    private static final String THREAD_NAME_PREFIX = "ha-task-";
+    private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
+
+    /** Where an attempt comes from. */
+    public enum PoolKind {
+        LOCAL,
+        REMOTE,
+        DURABLE
+    }
+
+    private record PoolKey(PoolKind source, int depth) {}
+
+    private final ExecutorSettings settings;
+    private final ExecutorService threads;
+    private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
+    private boolean closed;
+
+    public TaskPools(ExecutorSettings settings) {
+        this.settings = settings;
+        boolean virtual = settings.virtualThreads();
+        // Virtual threads are cheap to create, so they are not reused.
+        this.threads = new ThreadPoolExecutor(
+                0,
+                Integer.MAX_VALUE,
+                virtual ? 0 : IDLE_TIMEOUT.toSeconds(),
+                TimeUnit.SECONDS,
+                new SynchronousQueue<>(),
+                virtual ? virtualThreads() : EngineThreads.numbered(THREAD_NAME_PREFIX));
+    }
+
+    /**
+     * Calls the public API of Java 21 by reflection, because the source level is 17. Spring's factory of virtual
+     * threads cannot be used: its threads inherit thread-locals.
+     */
+    private static ThreadFactory virtualThreads() {
+        try {
+            Class<?> type = Class.forName("java.lang.Thread$Builder");
+            Object builder = Thread.class.getMethod("ofVirtual").invoke(null);
+            type.getMethod("name", String.class, long.class).invoke(builder, THREAD_NAME_PREFIX, 1L);
+            type.getMethod("inheritInheritableThreadLocals", boolean.class).invoke(builder, false);
+            return (ThreadFactory) type.getMethod("factory").invoke(builder);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("Virtual threads need Java 21 or newer", e);
+        }
+    }
+
+    /** Returns the pool for this source and depth. After {@link #close()} the returned pool is closed too. */
+    public FairPool pool(PoolKind source, int depth) {
+        // Beyond MAX_SHALLOW_DEPTH, all sources share one pool per depth. REMOTE only serves as its map key.
+        PoolKey key = new PoolKey(depth > MAX_SHALLOW_DEPTH ? PoolKind.REMOTE : source, depth);
+        FairPool known = pools.get(key);
+        return known != null ? known : create(key);
+    }
+
+    private synchronized FairPool create(PoolKey key) {
+        FairPool pool = pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads()));
+        if (closed) {
+            pool.close();
+        }
+        return pool;
+    }
+
+    private int size(PoolKey key) {
+        if (key.source() == PoolKind.DURABLE) {
+            return Integer.MAX_VALUE; // The slots of the worker limit these attempts.
+        }
+        if (key.depth() > MAX_SHALLOW_DEPTH) {
+            return Math.min(settings.threads(), DEEP_THREADS);
+        }
+        return key.source() == PoolKind.LOCAL ? Math.max(settings.threads(), LOCAL_THREADS) : settings.threads();
+    }
+
+    /**
+     * Runs the work at once, outside all pools.
+     *
+     * @throws RejectedExecutionException when this object is closed or no thread can be started
+     */
+    public void start(Runnable work) {
+        try {
+            threads.execute(work);
+        } catch (OutOfMemoryError e) {
+            throw new RejectedExecutionException("No thread can be started", e);
+        }
+    }
+
+    public Collection<FairPool> pools() {
+        return pools.values();
+    }
+
+    /** Interrupts the running work, and returns the work that was still waiting. */
+    public synchronized List<Runnable> close() {
+        closed = true;
+        List<Runnable> unstartedJobs =
+                pools.values().stream().flatMap(pool -> pool.close().stream()).toList();
+        threads.shutdownNow();
+        return unstartedJobs;
+    }
+}

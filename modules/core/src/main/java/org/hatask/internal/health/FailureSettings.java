@@ -1,0 +1,28 @@
+package org.hatask.internal.health;
+
+import java.time.Duration;
+
+/**
+ * The thresholds at which a node becomes sick, and the timing of its recovery. {@link NodeHealth} defines the terms.
+ *
+ * @param badRate the percentage of slow or unanswered calls in the window at which a node becomes sick, 1 to 100
+ * @param window the length of the sliding window, in whole seconds and at least one second
+ * @param minimumCalls the number of calls that the window must contain before the rate is evaluated, at least 1
+ * @param quarantine how long a sick node gets no calls at first; doubles after each failed round of probes
+ * @param maxQuarantine the upper limit of the doubling, at least {@code quarantine}
+ * @param maxEjected the percentage of the living nodes that may be ejected at the same time, 0 to 100
+ */
+public record FailureSettings(
+        int badRate, Duration window, int minimumCalls, Duration quarantine, Duration maxQuarantine, int maxEjected) {
+
+    /** The percentage of its normal share of calls with which a recovered node starts. */
+    static final int RAMP_START_PERCENT = 10;
+
+    /** The number of probe calls that decide whether a node has recovered. The probes may run concurrently. */
+    static final int PROBES = 5;
+
+    /** Returns the time over which the share of a recovered node grows to 100 percent. */
+    Duration ramp() {
+        return quarantine;
+    }
+}

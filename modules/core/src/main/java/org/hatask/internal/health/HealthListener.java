@@ -1,0 +1,24 @@
+package org.hatask.internal.health;
+
+import org.hatask.internal.cluster.Node;
+
+/**
+ * Receives the changes that {@link NodeHealth} detects, in order. That class defines the terms. Called on the thread
+ * that detects the change, and must not block.
+ */
+public interface HealthListener {
+
+    /** Reports that the health status of a node has changed, as observed by this node. */
+    void healthChanged(Node node, NodeCondition before, NodeCondition after);
+
+    /**
+     * Reports the start or the end of panic, the state in which so many nodes look sick that none is ejected.
+     *
+     * @param sick the number of nodes that look sick
+     * @param living the number of reachable nodes that can receive tasks
+     */
+    void panicChanged(boolean panic, int sick, int living);
+
+    /** Reports that a task has run past its timeout on several nodes, so the cause is the task and not the nodes. */
+    void sickTaskDetected(SickTask task);
+}

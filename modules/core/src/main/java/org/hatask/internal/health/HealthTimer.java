@@ -1,0 +1,38 @@
+package org.hatask.internal.health;
+
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.supervision.EngineThreads;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the health checks twenty times a second on one thread, from construction until {@link #close}.
+ */
+public final class HealthTimer implements AutoCloseable {
+
+    private static final Logger log = LoggerFactory.getLogger(HealthTimer.class);
+    private static final long PERIOD_MILLIS = 50;
+
+    private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, EngineThreads.numbered("ha-health-"));
+
+    /** Starts the timer. Each tick checks this node for stuck tasks, and then evaluates the health of all nodes. */
+    public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health) {
+        Runnable tick = () -> {
+            try {
+                stuckTasks.tick();
+                health.tick();
+            } catch (RuntimeException | Error e) {
+                log.error("Failed to evaluate the health of the nodes; retrying at the next tick", e);
+            }
+        };
+
+        timer.scheduleWithFixedDelay(tick, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public void close() {
+        timer.shutdownNow();
+    }
+}

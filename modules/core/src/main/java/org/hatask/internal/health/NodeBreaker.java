@@ -1,0 +1,423 @@
+package org.hatask.internal.health;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
+import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
+import io.github.resilience4j.circuitbreaker.IllegalStateTransitionException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether one node may get calls, with a Resilience4j circuit breaker. A restarted node (a new incarnation)
+ * gets a new instance. {@link NodeHealth} defines the terms sick, suspect, ejected, quarantine, probe and ramp. The
+ * circuit breaker is closed for a healthy or ramping node, open for a sick or suspect node, and half-open during
+ * probes. A <em>forced</em> state is a state that only an operator sets and ends. The monitor of this object guards all
+ * state.
+ *
+ * <ul>
+ *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
+ *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts
+ *       with {@link #refresh}, and {@link #update} restores a forced state that a concurrent transition has
+ *       overwritten.
+ *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
+ *   <li>Every change of state of the circuit breaker starts a new <em>generation</em>, and a call counts only in the
+ *       generation in which the call started. Calls from before the breaker opened thus do not count as probes.
+ * </ul>
+ */
+final class NodeBreaker {
+
+    /** Result of {@link #acquire}: the node gets no calls now. */
+    static final int DENIED = -1;
+
+    /** Result of {@link #acquire}: the call is made because there is no better node, and its outcome is not recorded. */
+    private static final int UNCOUNTED = 0;
+
+    /**
+     * How long a node must be unreachable before that is reported. A normal shutdown also makes a node unreachable for
+     * a moment.
+     */
+    private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
+
+    private static final StatusWithReason UP = new StatusWithReason(Status.UP, null);
+    private static final StatusWithReason UNREACHABLE =
+            new StatusWithReason(Status.UNREACHABLE, "the last connection attempt failed or heartbeats are missing");
+
+    /** A health status with its reason, which is null for {@link Status#UP}. */
+    record StatusWithReason(Status status, @Nullable String reason) {}
+
+    private final Node node;
+    private final CircuitBreaker breaker;
+    private final CircuitBreakerConfig config;
+    private final long rampNanos;
+    private final LongSupplier nanoTime;
+
+    /** The statuses that ended since the last {@link #drainStatuses}, so that listeners do not miss a short one. */
+    private final List<StatusWithReason> pastStatuses = new ArrayList<>();
+
+    /** The state of the circuit breaker at the last {@link #update}. */
+    private State breakerState = State.CLOSED;
+
+    /** The forced state that the running {@link #update} has overwritten, if any. */
+    private @Nullable State overwrittenState;
+
+    /** The health by calls and stuck tasks, regardless of {@link #unreachable}. Also read without the monitor. */
+    private volatile StatusWithReason health = UP;
+
+    private boolean unreachable;
+    private int generation = 1;
+    private int probesLeft;
+    private long sickSinceNanos;
+    private long rampStartNanos;
+    /** The accumulated share in percent. Each offered call adds the current share, and an admitted call costs 100. */
+    private int rampCredit;
+
+    private long lastReachedNanos;
+
+    /** The decision of the {@link EjectionGuard}. Written under the monitor of {@link NodeHealth}. */
+    private volatile boolean ejected;
+
+    NodeBreaker(Node node, CircuitBreaker breaker, FailureSettings settings, LongSupplier nanoTime) {
+        this.node = node;
+        this.breaker = breaker;
+        this.config = breaker.getCircuitBreakerConfig();
+        this.rampNanos = settings.ramp().toNanos();
+        this.nanoTime = nanoTime;
+        this.lastReachedNanos = nanoTime.getAsLong();
+        breaker.getEventPublisher().onStateTransition(event -> detectOverwrite(event.getStateTransition()));
+    }
+
+    Node node() {
+        return node;
+    }
+
+    CircuitBreaker circuitBreaker() {
+        return breaker;
+    }
+
+    // --- calls
+
+    /**
+     * Requests permission to make a call.
+     *
+     * @param anyway whether the call is made in any case
+     * @return the generation of the call, {@link #UNCOUNTED} or {@link #DENIED}
+     */
+    synchronized int acquire(boolean anyway) {
+        if (!isSick()) {
+            return generation;
+        }
+        if (breakerState == State.HALF_OPEN && breaker.tryAcquirePermission()) {
+            probesLeft--;
+            return generation;
+        }
+        return anyway || !isEjected() ? UNCOUNTED : DENIED;
+    }
+
+    /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
+    synchronized boolean record(int callGeneration, HealthSignal signal, long tookNanos, long slowAfterNanos) {
+        boolean changed = refresh();
+        if (callGeneration != generation) {
+            return changed;
+        }
+        if (signal == HealthSignal.NONE) {
+            if (breakerState == State.HALF_OPEN) {
+                breaker.releasePermission();
+                probesLeft++;
+            }
+            return false;
+        }
+        // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
+        long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
+        long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
+        return signal == HealthSignal.BAD
+                ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
+                : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
+    }
+
+    /** Returns whether the node may get the next call. While the node ramps up, each query uses up part of its share. */
+    boolean admitsCall() {
+        if (isHealthy()) {
+            return true;
+        }
+        synchronized (this) {
+            return isAvailable() && (health.status() != Status.RAMPING || consumeShare());
+        }
+    }
+
+    /** Returns whether the node gets any calls, regardless of its share. */
+    synchronized boolean isAvailable() {
+        return !isSick() || !isEjected() || breakerState == State.HALF_OPEN && probesLeft > 0;
+    }
+
+    /** Returns whether an operator has forced the circuit breaker open. */
+    boolean isForcedOpen() {
+        if (isHealthy()) {
+            return false;
+        }
+        synchronized (this) {
+            refresh();
+            return breakerState == State.FORCED_OPEN;
+        }
+    }
+
+    /** Checks for the common case without taking the monitor. */
+    private boolean isHealthy() {
+        return health.status() == Status.UP && breaker.getState() == State.CLOSED;
+    }
+
+    private boolean consumeShare() {
+        rampCredit += sharePercent();
+        if (rampCredit < 100) {
+            return false;
+        }
+        rampCredit -= 100;
+        return true;
+    }
+
+    private int sharePercent() {
+        long elapsedPercent = (nanoTime.getAsLong() - rampStartNanos) * 100 / rampNanos;
+        return (int) Math.min(100, Math.max(FailureSettings.RAMP_START_PERCENT, elapsedPercent));
+    }
+
+    // --- changes
+
+    /** Applies the passing of time: calls leave the window, and quarantines and ramps end. */
+    synchronized void tick() {
+        refresh();
+        if (breakerState == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
+            // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
+            update(breaker::transitionToOpenState, null);
+        } else if (health.status() == Status.SICK && breakerState == State.OPEN) {
+            update(this::halfOpenIfQuarantineIsOver, null);
+        } else if (health.status() == Status.RAMPING && sharePercent() >= 100) {
+            update(() -> {}, UP);
+        }
+    }
+
+    /**
+     * Requests a permission only for its side effect: Resilience4j then changes to half-open if the waiting time is
+     * over.
+     */
+    private void halfOpenIfQuarantineIsOver() {
+        if (breaker.tryAcquirePermission()) {
+            breaker.releasePermission();
+        }
+    }
+
+    /** Stops calls to the node until {@link #clearSuspect}, because a task is stuck there. */
+    synchronized void markSuspect(String reason) {
+        if (!isForced()) {
+            update(
+                    breakerState == State.OPEN ? () -> {} : breaker::transitionToOpenState,
+                    new StatusWithReason(Status.SUSPECT, reason));
+        }
+    }
+
+    /** Lets a suspect node return through probes. */
+    synchronized void clearSuspect(String reason) {
+        if (!isForced() && health.status() == Status.SUSPECT) {
+            update(breaker::transitionToHalfOpenState, new StatusWithReason(Status.PROBING, reason));
+        }
+    }
+
+    /** Starts a quarantine, unless one is running. */
+    synchronized void quarantine(String reason) {
+        if (!isForced() && health.status() != Status.SICK) {
+            update(breaker::transitionToOpenState, new StatusWithReason(Status.SICK, reason));
+        }
+    }
+
+    /** Makes a restarted node start with probes, because the node was sick before the restart. */
+    synchronized void startProbing(String reason) {
+        if (!isForced()) {
+            // Resilience4j has no transition from closed to half-open.
+            Runnable halfOpen = () -> {
+                breaker.transitionToOpenState();
+                breaker.transitionToHalfOpenState();
+            };
+            update(halfOpen, new StatusWithReason(Status.PROBING, reason));
+            ejected = true;
+        }
+    }
+
+    synchronized void markReachable() {
+        lastReachedNanos = nanoTime.getAsLong();
+        setStatus(health, false);
+    }
+
+    synchronized void markUnreachable() {
+        if (nanoTime.getAsLong() - lastReachedNanos >= UNREACHABLE_AFTER_NANOS) {
+            setStatus(health, true);
+        }
+    }
+
+    /** Adopts an operator's change to the circuit breaker, and returns whether there was one. */
+    private boolean refresh() {
+        return breaker.getState() != breakerState && update(() -> {}, null);
+    }
+
+    /**
+     * Runs an action on the circuit breaker and derives the status from the resulting state.
+     *
+     * @param intendedStatus the status that the action is meant to start, or null to derive the status from the new
+     *     state. Ignored if an operator has chosen a different state in the meantime.
+     * @return whether the state of the circuit breaker changed
+     */
+    private boolean update(Runnable action, @Nullable StatusWithReason intendedStatus) {
+        try {
+            action.run();
+        } catch (IllegalStateTransitionException e) {
+            // An operator has changed the state since the last refresh, and the operator's state stays.
+        }
+        if (overwrittenState != null) {
+            NodeBreakers.applyIfForced(overwrittenState, breaker);
+            overwrittenState = null;
+        }
+        State before = breakerState;
+        breakerState = breaker.getState();
+        if (breakerState != before) {
+            generation++;
+            probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
+            rampStartNanos = nanoTime.getAsLong();
+            rampCredit = 0;
+            sickSinceNanos = before == State.CLOSED ? nanoTime.getAsLong() : sickSinceNanos;
+        }
+        if (intendedStatus != null && breakerState == stateFor(intendedStatus.status())) {
+            setStatus(intendedStatus, unreachable);
+        } else if (breakerState != before) {
+            setStatus(statusAfter(before), unreachable);
+        }
+        return breakerState != before;
+    }
+
+    /**
+     * Notes that {@link #update} has replaced a forced state. Resilience4j has no compare-and-set, so an operator's command can
+     * arrive between reading the state and a transition, also inside {@code onError}. The event reveals the state that was really
+     * replaced, and is delivered on the thread that made the transition.
+     */
+    private void detectOverwrite(StateTransition transition) {
+        if (Thread.holdsLock(this) && NodeBreakers.isForced(transition.getFromState())) {
+            overwrittenState = transition.getFromState();
+        }
+    }
+
+    private void setStatus(StatusWithReason next, boolean nowUnreachable) {
+        StatusWithReason before = visibleStatus();
+        health = next;
+        unreachable = nowUnreachable;
+        if (visibleStatus().status() != before.status()) {
+            pastStatuses.add(before);
+        }
+    }
+
+    private StatusWithReason visibleStatus() {
+        return unreachable ? UNREACHABLE : health;
+    }
+
+    private static State stateFor(Status status) {
+        return switch (status) {
+            case SUSPECT, SICK -> State.OPEN;
+            case PROBING -> State.HALF_OPEN;
+            default -> State.CLOSED;
+        };
+    }
+
+    private StatusWithReason statusAfter(State before) {
+        return switch (breakerState) {
+            case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by an operator");
+            case OPEN -> new StatusWithReason(Status.SICK, describeBadCalls(before));
+            case HALF_OPEN ->
+                new StatusWithReason(
+                        Status.PROBING,
+                        before == State.OPEN ? "its quarantine is over; the cause was: " + health.reason() : "");
+            case CLOSED ->
+                before == State.HALF_OPEN
+                        ? new StatusWithReason(
+                                Status.RAMPING, "the probes succeeded, and its share of the calls is increasing")
+                        : UP;
+            case DISABLED, METRICS_ONLY -> UP;
+        };
+    }
+
+    /** Describes the window, which the circuit breaker keeps after opening. */
+    private String describeBadCalls(State before) {
+        CircuitBreaker.Metrics metrics = breaker.getMetrics();
+        int bad = metrics.getNumberOfFailedCalls();
+        int slow = metrics.getNumberOfSlowFailedCalls();
+        String window = config.getSlidingWindowType() == SlidingWindowType.TIME_BASED
+                ? " calls within " + Durations.format(Duration.ofSeconds(config.getSlidingWindowSize()))
+                : " recent calls";
+        return bad + " of " + metrics.getNumberOfBufferedCalls() + (before == State.HALF_OPEN ? " probes" : window)
+                + " were bad (" + slow + " too slow, " + (bad - slow) + " without a response)";
+    }
+
+    // --- queries
+
+    /**
+     * Returns whether the node is a candidate for ejection, which also includes suspect nodes and nodes that are being
+     * probed.
+     */
+    synchronized boolean isSick() {
+        refresh();
+        return breakerState == State.OPEN || breakerState == State.HALF_OPEN || breakerState == State.FORCED_OPEN;
+    }
+
+    private boolean isForced() {
+        refresh();
+        return NodeBreakers.isForced(breakerState);
+    }
+
+    private boolean isEjected() {
+        return ejected || breakerState == State.FORCED_OPEN;
+    }
+
+    void setEjected(boolean ejected) {
+        this.ejected = ejected;
+    }
+
+    synchronized long sickSince() {
+        return sickSinceNanos;
+    }
+
+    synchronized boolean isUnreachable() {
+        return unreachable;
+    }
+
+    /** Returns the statuses since the last call, in order. The last element is the current status. */
+    synchronized List<StatusWithReason> drainStatuses() {
+        StatusWithReason current = currentStatus();
+        List<StatusWithReason> statuses = new ArrayList<>(pastStatuses);
+        statuses.add(current);
+        pastStatuses.clear();
+        return statuses;
+    }
+
+    synchronized StatusWithReason currentStatus() {
+        return isSick() && !isEjected() && !unreachable
+                ? new StatusWithReason(
+                        health.status(),
+                        health.reason() + "; the node still gets calls, because too many nodes would be ejected")
+                : visibleStatus();
+    }
+
+    /** The error that is recorded for a bad call. Shared, so without a stack trace. */
+    private static final class BadCallException extends Exception {
+
+        static final BadCallException INSTANCE = new BadCallException();
+
+        private BadCallException() {
+            super("slow or unanswered call", null, false, false);
+        }
+    }
+}

@@ -1,0 +1,438 @@
+package org.hatask.internal.health;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.MissingLabels;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.health.NodeBreaker.StatusWithReason;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps calls away from unhealthy nodes. Tracks the health of all cluster members, including this node, by the outcomes
+ * of calls, the members' own reports and their reachability.
+ *
+ * <p>A node is <em>sick</em> if too many calls to it are slow or unanswered, and <em>suspect</em> if it reports a stuck
+ * task, which is a task that keeps running long after its timeout ({@link StuckTaskWatchdog}). A sick node is
+ * <em>ejected</em>, which means that it gets no calls, within the limits of the {@link EjectionGuard}. After a waiting
+ * time, the <em>quarantine</em>, a few calls test the node as <em>probes</em>. If they succeed, the node <em>ramps
+ * up</em>: its share of the calls grows back to normal. An <em>incarnation</em> is one run of a node, from its start to
+ * its stop.
+ *
+ * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
+ * call counts as slow without a timer of its own.
+ *
+ * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes,
+ * the departures, the ejections and the overdue tasks. A calling thread takes the monitor only for an unknown node, or
+ * when its call changes the state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
+ */
+public final class NodeHealth implements NodeHealthGate {
+
+    /** An attempt that times out at most this much too early still counts as having used its full timeout. */
+    private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
+
+    private static final int MAX_DEPARTURES = 100;
+
+    /**
+     * The state that a departed node passes on to its next incarnation.
+     *
+     * @param breaker read only when the successor joins, because an operator command may still be in progress
+     * @param sickReason null unless the successor must start with probes
+     */
+    private record DepartedNode(
+            CircuitBreaker breaker, @Nullable String sickReason) {}
+
+    private final FailureSettings settings;
+    private final NodeBreakers registry;
+    private final Supplier<ClusterView> view;
+    private final Predicate<Node> reachabilityTest;
+    private final Supplier<? extends Collection<HealthReport>> reports;
+    private final HealthListener listener;
+    private final LongSupplier nanoTime;
+    private final Clock clock;
+    private final OverdueTaskAttribution attribution;
+
+    private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
+
+    /** The circuit breaker of each member, by incarnation. */
+    private final Map<String, NodeBreaker> breakers = new ConcurrentHashMap<>();
+
+    /** The conditions that the listener has been notified of, by incarnation. */
+    private final Map<String, NodeCondition> publishedConditions = new ConcurrentHashMap<>();
+
+    /** The nodes that have left, by node id, oldest first. */
+    private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
+
+    private volatile boolean panic;
+    private volatile List<SickTask> sickTasks = List.of();
+
+    /**
+     * Creates the health tracker.
+     *
+     * @param registry holds the nodes' circuit breakers
+     * @param defaultTimeout the default timeout of a call; an overdue task is remembered for twice as long
+     * @param view returns the current cluster view
+     * @param reachabilityTest tests whether another node was reachable recently
+     * @param reports returns the latest report of each node that has sent one, including this node
+     * @param nanoTime the monotonic clock of the attempts' deadlines
+     * @param clock the wall clock for the timestamps of conditions
+     */
+    public NodeHealth(
+            FailureSettings settings,
+            NodeBreakers registry,
+            Duration defaultTimeout,
+            Supplier<ClusterView> view,
+            Predicate<Node> reachabilityTest,
+            Supplier<? extends Collection<HealthReport>> reports,
+            HealthListener listener,
+            LongSupplier nanoTime,
+            Clock clock) {
+        this.settings = settings;
+        this.registry = registry;
+        this.view = view;
+        this.reachabilityTest = reachabilityTest;
+        this.reports = reports;
+        this.listener = listener;
+        this.nanoTime = nanoTime;
+        this.clock = clock;
+        this.attribution = new OverdueTaskAttribution(defaultTimeout.multipliedBy(2), clock);
+    }
+
+    // --- dispatch
+
+    @Override
+    public List<Node> withoutForcedOpen(List<Node> nodes) {
+        return filter(nodes, node -> !breaker(node).isForcedOpen());
+    }
+
+    @Override
+    public List<Node> admitNodes(List<Node> nodes) {
+        return filter(onlyReachable(nodes), node -> breaker(node).admitsCall());
+    }
+
+    @Override
+    public List<Node> availableNodes(List<Node> nodes) {
+        return filter(onlyReachable(nodes), node -> breaker(node).isAvailable());
+    }
+
+    @Override
+    public List<Node> fallbackNodes(List<Node> nodes) {
+        List<Node> usable = onlyReachable(nodes);
+        return usable.isEmpty() ? nodes : usable;
+    }
+
+    private List<Node> onlyReachable(List<Node> nodes) {
+        Node self = view.get().self();
+        return filter(nodes, node -> isReachable(node, self));
+    }
+
+    /** Tests each node exactly once, because a test may use up part of the share of a ramping node. */
+    private static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
+        List<Node> matching = new ArrayList<>(nodes);
+        matching.removeIf(condition.negate());
+        return matching;
+    }
+
+    private boolean isReachable(Node node, Node self) {
+        return node.isSameProcessAs(self) || reachabilityTest.test(node);
+    }
+
+    @Override
+    public @Nullable AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now) {
+        NodeBreaker breaker = breaker(node);
+        int generation = breaker.acquire(anyway);
+        if (generation == NodeBreaker.DENIED) {
+            return null;
+        }
+        TrackedCall call = new TrackedCall(breaker, attempt, generation, now);
+        callsInFlight.add(call);
+        return call;
+    }
+
+    private NodeBreaker breaker(Node node) {
+        NodeBreaker known = breakers.get(node.incarnation());
+        return known != null ? known : breakerForUnknownNode(node);
+    }
+
+    /**
+     * Handles a node that joined after the last tick, or left after the caller chose it. A node that has left gets a
+     * temporary breaker that is not registered.
+     */
+    private synchronized NodeBreaker breakerForUnknownNode(Node node) {
+        syncMembers();
+        NodeBreaker member = breakers.get(node.incarnation());
+        return member != null ? member : new NodeBreaker(node, registry.createUnregistered(node), settings, nanoTime);
+    }
+
+    /** A call in flight. Its monitor guards {@code recorded}. */
+    private final class TrackedCall implements AttemptPermit {
+
+        private final NodeBreaker breaker;
+        private final Attempt attempt;
+        private final int generation;
+        private final long startNanos;
+        private final long slowAfterNanos;
+        private boolean recorded;
+
+        TrackedCall(NodeBreaker breaker, Attempt attempt, int generation, long startNanos) {
+            this.breaker = breaker;
+            this.attempt = attempt;
+            this.generation = generation;
+            this.startNanos = startNanos;
+            this.slowAfterNanos = attempt.task().slowAfter().toNanos();
+        }
+
+        @Override
+        public void complete(Outcome outcome, long now) {
+            if (!callsInFlight.remove(this)) {
+                return;
+            }
+            long tookNanos = now - startNanos;
+            long timeout = attempt.task().timeout().toNanos();
+            long allotted = attempt.deadlineNanos() - startNanos;
+            boolean changed = record(HealthSignal.of(outcome, tookNanos, slowAfterNanos, allotted, timeout), tookNanos);
+            if (outcome instanceof Outcome.Unknown unknown
+                    && unknown.timedOut()
+                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout
+                    && timeout >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
+                onLongCallTimeout(breaker, attempt, tookNanos);
+            } else if (changed) {
+                ejectAndPublish();
+            }
+        }
+
+        @Override
+        public void abandon() {
+            if (callsInFlight.remove(this)) {
+                record(HealthSignal.NONE, 0);
+            }
+        }
+
+        void recordIfSlow(long now) {
+            if (now - startNanos > slowAfterNanos) {
+                record(HealthSignal.BAD, now - startNanos);
+            }
+        }
+
+        /** Records the call at most once, and returns whether the state of the node changed. */
+        private synchronized boolean record(HealthSignal signal, long tookNanos) {
+            if (recorded) {
+                return false;
+            }
+            recorded = true;
+            return breaker.record(generation, signal, tookNanos, slowAfterNanos);
+        }
+    }
+
+    // --- evaluation
+
+    /** Re-evaluates all nodes. Called by the health timer. */
+    public synchronized void tick() {
+        long now = nanoTime.getAsLong();
+        syncMembers();
+        callsInFlight.forEach(call -> call.recordIfSlow(now));
+        applyReports(now);
+        breakers.values().forEach(NodeBreaker::tick);
+        ejectAndPublish();
+    }
+
+    private void syncMembers() {
+        List<Node> members = view.get().members();
+        for (NodeBreaker breaker : breakers.values()) {
+            if (members.stream().anyMatch(breaker.node()::isSameProcessAs)) {
+                registry.ensureRegistered(breaker.circuitBreaker());
+            } else {
+                onDeparture(breaker);
+            }
+        }
+        // Departures come first, because a new incarnation inherits from its predecessor.
+        members.forEach(node -> breakers.computeIfAbsent(node.incarnation(), incarnation -> newBreaker(node)));
+    }
+
+    private void onDeparture(NodeBreaker breaker) {
+        Node node = breaker.node();
+        registry.remove(breaker.circuitBreaker());
+        String sickReason = breaker.isSick() ? breaker.currentStatus().reason() : null;
+        departures.put(node.id(), new DepartedNode(breaker.circuitBreaker(), sickReason));
+        if (departures.size() > MAX_DEPARTURES) {
+            // Forget the oldest departure, and a state that an operator has forced only if there is no other.
+            departures.values().stream()
+                    .min(Comparator.comparing(departure ->
+                            NodeBreakers.isForced(departure.breaker().getState())))
+                    .ifPresent(departures.values()::remove);
+        }
+        publish(breaker);
+        publishedConditions.remove(node.incarnation());
+        breakers.remove(node.incarnation());
+    }
+
+    private NodeBreaker newBreaker(Node node) {
+        DepartedNode departedNode = departures.remove(node.id());
+        CircuitBreaker circuitBreaker = registry.add(node, departedNode == null ? null : departedNode.breaker());
+        NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
+        if (departedNode != null && departedNode.sickReason() != null) {
+            created.startProbing(
+                    "the node was restarted; its previous incarnation was unhealthy: " + departedNode.sickReason());
+        }
+        return created;
+    }
+
+    /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
+    private void applyReports(long now) {
+        Collection<HealthReport> latest = reports.get();
+        updateAttribution(List.of(), latest, now);
+        Map<String, HealthReport> byIncarnation = new HashMap<>();
+        latest.forEach(report -> byIncarnation.put(report.incarnation(), report));
+        for (NodeBreaker breaker : breakers.values()) {
+            HealthReport report = byIncarnation.get(breaker.node().incarnation());
+            String reason = report == null ? null : suspectReason(report);
+            if (reason != null) {
+                breaker.markSuspect(reason);
+            } else {
+                breaker.clearSuspect("the stuck task has finished");
+            }
+            updateReachability(breaker, report != null);
+        }
+    }
+
+    private @Nullable String suspectReason(HealthReport report) {
+        if (report.suspect() != null) {
+            return report.suspect();
+        }
+        return report.overdue().stream()
+                .filter(entry -> entry.nodeId().equals(report.nodeId())
+                        && attribution.isNodeResponsible(entry.task(), entry.nodeId()))
+                .findFirst()
+                .map(NodeHealth::describe)
+                .orElse(null);
+    }
+
+    private static String describe(OverdueTask entry) {
+        return "task " + entry.task() + " (" + entry.taskId() + ") has not finished within its timeout";
+    }
+
+    private void updateAttribution(List<OverdueTask> observed, Collection<HealthReport> latest, long now) {
+        List<OverdueTask> all = new ArrayList<>(observed);
+        latest.forEach(report -> all.addAll(report.overdue()));
+        attribution.update(all, now).forEach(listener::sickTaskDetected);
+        sickTasks = attribution.sickTasks();
+    }
+
+    /** Quarantines the node, unless the task is the cause. Long calls are too rare to fill the window of a circuit breaker. */
+    private synchronized void onLongCallTimeout(NodeBreaker breaker, Attempt attempt, long tookNanos) {
+        OverdueTask overdue = new OverdueTask(
+                attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
+        updateAttribution(List.of(overdue), reports.get(), nanoTime.getAsLong());
+        if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
+            breaker.quarantine(describe(overdue));
+        }
+        ejectAndPublish();
+    }
+
+    /**
+     * Updates whether a node is reachable. The transport reports a node as reachable as soon as another connection
+     * attempt is allowed, so an unreachable node must also have sent a heartbeat. A draining node is expected to
+     * disconnect, and never counts as unreachable.
+     */
+    private void updateReachability(NodeBreaker breaker, boolean hasReport) {
+        ClusterView current = view.get();
+        boolean leaving = current.members().stream()
+                .anyMatch(node -> node.isSameProcessAs(breaker.node()) && node.state() == NodeState.DRAINING);
+        if (!isReachable(breaker.node(), current.self()) && !leaving) {
+            breaker.markUnreachable();
+        } else if (hasReport || leaving || !breaker.isUnreachable()) {
+            breaker.markReachable();
+        }
+    }
+
+    /** Decides which sick nodes get no calls, and notifies the listener of all changes. */
+    private synchronized void ejectAndPublish() {
+        List<EjectionGuard.EjectionCandidate> living = new ArrayList<>();
+        for (Node node : view.get().members()) {
+            NodeBreaker breaker = breakers.get(node.incarnation());
+            if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
+                living.add(
+                        new EjectionGuard.EjectionCandidate(node.incarnation(), breaker.isSick(), breaker.sickSince()));
+            }
+        }
+        EjectionGuard.EjectionDecision decision = EjectionGuard.decide(living, settings.maxEjected());
+        breakers.forEach(
+                (incarnation, breaker) -> breaker.setEjected(decision.ejected().contains(incarnation)));
+        if (decision.panic() != panic) {
+            panic = decision.panic();
+            int sick = (int) living.stream()
+                    .filter(EjectionGuard.EjectionCandidate::sick)
+                    .count();
+            listener.panicChanged(panic, sick, living.size());
+        }
+        breakers.values().forEach(this::publish);
+    }
+
+    private void publish(NodeBreaker breaker) {
+        String incarnation = breaker.node().incarnation();
+        for (StatusWithReason next : breaker.drainStatuses()) {
+            NodeCondition before = publishedConditions.computeIfAbsent(
+                    incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
+            boolean changed = before.status() != next.status();
+            NodeCondition after =
+                    new NodeCondition(next.status(), next.reason(), changed ? clock.instant() : before.since());
+            publishedConditions.put(incarnation, after);
+            if (changed) {
+                listener.healthChanged(breaker.node(), before, after);
+            }
+        }
+    }
+
+    // --- queries
+
+    @Override
+    public NodeCondition condition(Node node) {
+        NodeCondition known = publishedConditions.get(node.incarnation());
+        return known != null ? known : new NodeCondition(Status.UP, null, Instant.EPOCH);
+    }
+
+    /** Returns whether so many nodes look sick that none is ejected. */
+    public boolean isPanic() {
+        return panic;
+    }
+
+    /** Returns the tasks that were recently overdue on several nodes. */
+    public List<SickTask> sickTasks() {
+        return sickTasks;
+    }
+
+    /** Returns whether an overdue task is attributed to the given node, and not to the task itself or another node. */
+    public synchronized boolean isNodeResponsible(String task, String nodeId) {
+        return attribution.isNodeResponsible(task, nodeId);
+    }
+
+    /** Returns whether other nodes can take over the work of this node, including the tasks that require labels. */
+    public boolean hasHealthyOthers() {
+        ClusterView now = view.get();
+        Set<Status> unhealthy = Set.of(Status.UNREACHABLE, Status.SUSPECT, Status.SICK);
+        List<Node> others = now.members().stream()
+                .filter(node -> !node.isSameProcessAs(now.self()) && node.canReceiveTasks())
+                .filter(node -> !unhealthy.contains(condition(node).status()))
+                .toList();
+        return !others.isEmpty() && !MissingLabels.isIrreplaceable(now.self(), others, MissingLabels::tasks);
+    }
+}

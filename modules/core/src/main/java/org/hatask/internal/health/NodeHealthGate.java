@@ -1,0 +1,60 @@
+package org.hatask.internal.health;
+
+import java.util.List;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Lets the dispatcher, which chooses the node for each task call, select healthy nodes before an attempt, and record
+ * the outcome afterwards. A node is <em>ramping up</em> while its share of the calls grows back to normal after a
+ * recovery.
+ *
+ * <p>Implementations are thread-safe, fast and non-blocking, because every call uses them, including local calls. The
+ * filter methods may return an empty list, and return the given list itself if all nodes pass.
+ */
+public interface NodeHealthGate {
+
+    /** Removes the nodes whose circuit breaker an operator has forced open. Such nodes get no calls, not even as a fallback. */
+    List<Node> withoutForcedOpen(List<Node> nodes);
+
+    /**
+     * Returns the nodes that may get the next call. A node that is ramping up is included in proportion to its share, so each
+     * invocation uses up part of that share. {@link #availableNodes} has no such side effect.
+     */
+    List<Node> admitNodes(List<Node> nodes);
+
+    /** Returns the nodes that get any calls at present, including the nodes that are ramping up. Has no side effect. */
+    List<Node> availableNodes(List<Node> nodes);
+
+    /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */
+    List<Node> fallbackNodes(List<Node> nodes);
+
+    /** Returns the health of a node. */
+    NodeCondition condition(Node node);
+
+    /**
+     * Requests permission for an attempt on the chosen node, and starts tracking the attempt.
+     *
+     * @param anyway whether the attempt must be allowed because there is no other node
+     * @param now the current time in nanoseconds, on the monotonic clock of the attempts' deadlines
+     * @return null if the node may not get a call now; never null if {@code anyway} is set
+     */
+    @Nullable
+    AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now);
+
+    /** Tracks a running attempt. Only the first call of {@link #complete} or {@link #abandon} has an effect. */
+    interface AttemptPermit {
+
+        /**
+         * Records the outcome of the attempt.
+         *
+         * @param now the current time, on the same clock as at the start of the attempt
+         */
+        void complete(Outcome outcome, long now);
+
+        /** Stops tracking the attempt without affecting the health of the node. */
+        void abandon();
+    }
+}

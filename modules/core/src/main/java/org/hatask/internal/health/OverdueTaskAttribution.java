@@ -1,0 +1,99 @@
+package org.hatask.internal.health;
+
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether the node or the task is responsible when a task is overdue, which means that it still runs after its
+ * timeout. Without this distinction, one faulty task would take every node out of use in turn.
+ *
+ * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task
+ * is reported as sick, and only the first node stays responsible. The history is kept for a while after the task has
+ * finished, because a slow task is often retried on another node and becomes overdue there later.
+ *
+ * <p>Owned by {@link NodeHealth} and guarded by its monitor.
+ */
+final class OverdueTaskAttribution {
+
+    private final Duration retention;
+    private final Clock clock;
+    private final Map<String, OverdueHistory> histories = new HashMap<>();
+
+    /** The nodes on which the tasks of one name were recently overdue. */
+    private static final class OverdueHistory {
+        private String responsibleNode;
+        private final List<String> nodes = new ArrayList<>();
+        /** The longest running time on each node on which the task is overdue now. */
+        private final Map<String, Long> runningMillis = new HashMap<>();
+
+        private long lastSeen;
+        private @Nullable SickTask sick;
+
+        OverdueHistory(String responsibleNode) {
+            this.responsibleNode = responsibleNode;
+        }
+
+        /**
+         * Selects the node on which the task has run longest. Two nodes may each have selected themselves before exchanging
+         * reports, and this rule makes them agree. A responsible node on which the task has finished stays responsible.
+         */
+        void selectResponsibleNode() {
+            runningMillis.forEach((node, millis) -> {
+                if (millis > runningMillis.getOrDefault(responsibleNode, Long.MAX_VALUE)) {
+                    responsibleNode = node;
+                }
+            });
+        }
+    }
+
+    /** Creates an attribution that keeps the history of a task for {@code retention} after the task was last overdue. */
+    OverdueTaskAttribution(Duration retention, Clock clock) {
+        this.retention = retention;
+        this.clock = clock;
+    }
+
+    /** Records all tasks that are overdue now, and returns the tasks that are newly sick or overdue on a further node. */
+    List<SickTask> update(List<OverdueTask> overdue, long now) {
+        List<SickTask> found = new ArrayList<>();
+        histories.values().forEach(history -> history.runningMillis.clear());
+        for (OverdueTask entry : overdue) {
+            OverdueHistory history =
+                    histories.computeIfAbsent(entry.task(), task -> new OverdueHistory(entry.nodeId()));
+            history.lastSeen = now;
+            history.runningMillis.merge(entry.nodeId(), entry.runningMillis(), Math::max);
+            if (!history.nodes.contains(entry.nodeId())) {
+                history.nodes.add(entry.nodeId());
+            }
+        }
+        histories.forEach((task, history) -> {
+            history.selectResponsibleNode();
+            SickTask before = history.sick;
+            if (history.nodes.size() > 1 && (before == null || before.nodes().size() < history.nodes.size())) {
+                history.sick = new SickTask(task, history.nodes, before == null ? clock.instant() : before.since());
+                found.add(history.sick);
+            }
+        });
+        histories.values().removeIf(history -> now - history.lastSeen > retention.toNanos());
+        return found;
+    }
+
+    /** Returns whether the given node is responsible for the task being overdue there. */
+    boolean isNodeResponsible(String task, String nodeId) {
+        OverdueHistory history = histories.get(task);
+        return history == null || history.responsibleNode.equals(nodeId);
+    }
+
+    /** Returns the tasks that were overdue on several nodes within the retention time. */
+    List<SickTask> sickTasks() {
+        return histories.values().stream()
+                .map(history -> history.sick)
+                .filter(Objects::nonNull)
+                .toList();
+    }
+}

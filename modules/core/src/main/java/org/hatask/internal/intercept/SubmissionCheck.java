@@ -1,0 +1,160 @@
+package org.hatask.internal.intercept;
+
+import java.lang.reflect.UndeclaredThrowableException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.TaskRejectedException;
+import org.hatask.internal.codec.Supertypes;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.ReflectiveMethodInvocation;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs the method security and the method validation of a durable task before the task is stored, so that the caller
+ * gets their exceptions. Calls the bean's own interceptors, and aborts the invocation where the method would start.
+ * Rules about the result therefore run only with the task. Thread-safe.
+ */
+public final class SubmissionCheck {
+
+    private static final Logger log = LoggerFactory.getLogger(SubmissionCheck.class);
+
+    /** Stores the task, and returns the value for the caller. */
+    interface Submission {
+        @Nullable
+        Object submit() throws Throwable;
+    }
+
+    /** Aborts an invocation that has passed all checks. */
+    private static final class Passed extends RuntimeException {
+        Passed() {
+            super(null, null, false, false);
+        }
+    }
+
+    private final ListableBeanFactory beans;
+    private final CallerContext callerContext;
+    private final Map<String, List<Object>> interceptorsByTask = new ConcurrentHashMap<>();
+
+    public SubmissionCheck(ListableBeanFactory beans, CallerContext callerContext) {
+        this.beans = beans;
+        this.callerContext = callerContext;
+    }
+
+    /**
+     * Checks a call of the method, and then submits the task. If a handler of {@code @HandleAuthorizationDenied} replaces
+     * the denial with a value, that value is returned and nothing is submitted.
+     */
+    @Nullable
+    Object checkAndSubmit(TaskDefinition task, @Nullable Object[] arguments, Submission submission) throws Throwable {
+        Object result;
+        try {
+            result = check(task, arguments);
+        } catch (Passed e) {
+            return submission.submit();
+        }
+        // For a Kotlin suspend function, reactive method security returns a Mono that decides at the subscription.
+        return result instanceof Mono<?> decision && submission.submit() instanceof Mono<?> submitted
+                ? decision.cast(Object.class).onErrorResume(Passed.class, e -> submitted)
+                : result;
+    }
+
+    /** Checks a submission by task name, and throws the exception that a call of the method would throw. */
+    public void requirePassed(TaskDefinition task, @Nullable Object[] arguments) {
+        try {
+            // A Kotlin suspend function has its continuation as another parameter.
+            if (check(task, Arrays.copyOf(arguments, task.method().getParameterCount())) instanceof Mono<?> decision) {
+                decision.contextWrite(callerContext.reactorContext()).block();
+            }
+        } catch (Passed e) {
+            return;
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new UndeclaredThrowableException(e);
+        }
+        throw new TaskRejectedException(
+                "Task " + task + " was not submitted, because its method security denies access to the caller.",
+                task.name(),
+                null);
+    }
+
+    /** Rejects a task that a schedule could never run, because a scheduled run has no user. */
+    public void requireSchedulable(TaskDefinition task) {
+        String rule = MethodSecurity.findRuleThatNeedsUser(beans, task);
+        if (rule != null) {
+            throw new IllegalArgumentException("Task '" + task + "' cannot be scheduled: its " + rule
+                    + " needs a user, but a scheduled run has none. Schedule a task without that rule.");
+        }
+    }
+
+    /** Throws {@link Passed} if the method would start. A returned Mono may signal that exception instead. */
+    private @Nullable Object check(TaskDefinition task, @Nullable Object[] arguments) throws Throwable {
+        List<Object> interceptors = interceptorsByTask.get(task.name());
+        List<Object> layers = interceptors != null && interceptors.isEmpty() ? List.of() : layers(task);
+        if (layers.isEmpty()) {
+            throw new Passed();
+        }
+        if (interceptors == null) {
+            interceptors = findInterceptors(task, layers);
+            interceptorsByTask.put(task.name(), interceptors);
+        }
+        Object target = layers.get(layers.size() - 1);
+        return new ReflectiveMethodInvocation(
+                layers.get(0), target, task.method(), arguments, target.getClass(), interceptors) {
+            @Override
+            protected Object invokeJoinpoint() {
+                throw new Passed();
+            }
+        }.proceed();
+    }
+
+    /**
+     * Returns the proxies of the task's bean from the outside in, followed by their target. Returns an empty list if this
+     * node has no target, as on a cold standby.
+     */
+    private List<Object> layers(TaskDefinition task) {
+        List<Object> layers = new ArrayList<>();
+        Object layer = beans.getBean(task.beanName());
+        while (layer != null) {
+            layers.add(layer);
+            try {
+                layer = layer instanceof Advised proxy ? proxy.getTargetSource().getTarget() : null;
+            } catch (Exception e) {
+                log.debug("The bean of task {} is not available, so only the execution checks the call", task, e);
+                return List.of();
+            }
+        }
+        return layers;
+    }
+
+    private static List<Object> findInterceptors(TaskDefinition task, List<Object> layers) {
+        List<Object> interceptors = new ArrayList<>();
+        for (Object layer : layers) {
+            for (Advisor advisor : layer instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
+                if ((MethodSecurity.isSecurity(advisor) || isValidation(advisor))
+                        && MethodSecurity.applies(advisor, task.method(), AopUtils.getTargetClass(layer))) {
+                    interceptors.add(advisor.getAdvice());
+                }
+            }
+        }
+        return List.copyOf(interceptors);
+    }
+
+    /** Compares names, because {@code MethodValidationInterceptor} cannot be used without Bean Validation. */
+    private static boolean isValidation(Advisor advisor) {
+        String validation = "org.springframework.validation.beanvalidation.MethodValidationInterceptor";
+        return Supertypes.include(advisor.getAdvice().getClass(), Set.of(validation));
+    }
+}

@@ -1,0 +1,122 @@
+package org.hatask.internal.link.noise;
+
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.util.Arrays;
+import javax.crypto.Cipher;
+import javax.crypto.spec.GCMParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encrypts or decrypts one direction of a connection between two nodes with AES-GCM. This is the CipherState of the
+ * Noise Protocol Framework (section 5.1 of its specification), whose names this class uses: {@code ad} is associated
+ * data, which is authenticated but not encrypted.
+ *
+ * <p>The nonce is a message counter and is never sent. Decryption therefore fails if a message was dropped, repeated,
+ * reordered or copied from the other direction. Not thread-safe, but may be passed between threads.
+ */
+public final class CipherState {
+
+    /** The number of bytes that encryption adds to a message. */
+    public static final int TAG_LENGTH = 16;
+
+    /** The number of messages after which the key changes. That is at most 2^28 blocks; TLS 1.3 allows 2^34 (RFC 8446, section 5.5). */
+    static final int MESSAGES_PER_KEY = 1 << 16;
+
+    private static final byte[] EMPTY = {};
+
+    /** The nonce that the specification reserves for deriving the next key (section 4.2). */
+    private static final long REKEY_NONCE = -1;
+
+    private final Cipher cipher;
+    private @Nullable SecretKeySpec key;
+    private long nonce;
+
+    public CipherState(byte[] key) {
+        this.key = new SecretKeySpec(key, "AES");
+        try {
+            this.cipher = Cipher.getInstance("AES/GCM/NoPadding");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(
+                    "AES-GCM is not available in this JVM; check the installed security providers", e);
+        }
+    }
+
+    /** Leaves all further messages unencrypted, as the specification defines for an empty key. Used on connections with TLS. */
+    public void disableEncryption() {
+        key = null;
+    }
+
+    /** Returns the number of bytes that encryption adds to the next message. */
+    public int overhead() {
+        return key == null ? 0 : TAG_LENGTH;
+    }
+
+    /**
+     * Encrypts a message in place.
+     *
+     * @param message the plaintext, followed by {@link #overhead()} spare bytes
+     */
+    public void encrypt(byte[] message) {
+        encrypt(EMPTY, message);
+    }
+
+    public byte[] encryptWithAd(byte[] ad, byte[] plaintext) {
+        byte[] message = Arrays.copyOf(plaintext, plaintext.length + overhead());
+        encrypt(ad, message);
+        return message;
+    }
+
+    private void encrypt(byte[] ad, byte[] message) {
+        SecretKeySpec currentKey = key;
+        if (currentKey == null) {
+            return;
+        }
+        try {
+            init(Cipher.ENCRYPT_MODE, currentKey, nonce, ad);
+            cipher.doFinal(message, 0, message.length - TAG_LENGTH, message, 0);
+            incrementNonce(currentKey);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("AES-GCM encryption failed", e);
+        }
+    }
+
+    /**
+     * Returns the plaintext of a message.
+     *
+     * @throws GeneralSecurityException if the message is not the next message that the peer encrypted
+     */
+    public ByteBuffer decrypt(ByteBuffer message) throws GeneralSecurityException {
+        return decryptWithAd(EMPTY, message);
+    }
+
+    ByteBuffer decryptWithAd(byte[] ad, ByteBuffer message) throws GeneralSecurityException {
+        SecretKeySpec currentKey = key;
+        if (currentKey == null) {
+            return message;
+        }
+        init(Cipher.DECRYPT_MODE, currentKey, nonce, ad);
+        ByteBuffer plaintext = ByteBuffer.allocate(Math.max(0, message.remaining() - TAG_LENGTH));
+        cipher.doFinal(message, plaintext);
+        incrementNonce(currentKey);
+        return plaintext.flip();
+    }
+
+    private void incrementNonce(SecretKeySpec currentKey) throws GeneralSecurityException {
+        nonce++;
+        if (nonce % MESSAGES_PER_KEY == 0) {
+            init(Cipher.ENCRYPT_MODE, currentKey, REKEY_NONCE, EMPTY);
+            key = new SecretKeySpec(cipher.doFinal(new byte[32]), 0, 32, "AES");
+        }
+    }
+
+    private void init(int mode, SecretKeySpec currentKey, long messageNonce, byte[] ad)
+            throws GeneralSecurityException {
+        byte[] iv = ByteBuffer.allocate(12).putLong(4, messageNonce).array();
+        cipher.init(mode, currentKey, new GCMParameterSpec(8 * TAG_LENGTH, iv));
+        if (ad.length > 0) {
+            cipher.updateAAD(ad);
+        }
+    }
+}

@@ -1,0 +1,73 @@
+package org.hatask.internal.link.protocol;
+
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryUsage;
+import java.util.List;
+import org.hatask.internal.health.OverdueTask;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The status that a node sends with every heartbeat.
+ *
+ * @param uptimeMillis the time since the process started
+ * @param load the system load average of the last minute, or a negative value if unavailable
+ * @param heapUsed the used heap in bytes
+ * @param heapMax the maximum heap in bytes
+ * @param inFlight the number of running and queued attempts
+ * @param running the running attempts, truncated to {@value #MAX_RUNNING}
+ * @param suspect the reason why the node is suspect, which means that a task is stuck there, or null
+ * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
+ * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
+ *     reported
+ */
+public record NodeReport(
+        long uptimeMillis,
+        double load,
+        long heapUsed,
+        long heapMax,
+        int inFlight,
+        List<RunningTask> running,
+        @Nullable String suspect,
+        List<OverdueTask> overdue,
+        long epoch) {
+
+    static final long UNKNOWN_EPOCH = -1;
+
+    /** The maximum number of running tasks, and of overdue tasks, in one heartbeat. */
+    public static final int MAX_RUNNING = 256;
+
+    public NodeReport {
+        running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
+        overdue = List.copyOf(overdue.size() > MAX_RUNNING ? overdue.subList(0, MAX_RUNNING) : overdue);
+    }
+
+    /**
+     * A running attempt.
+     *
+     * @param task the name of the task
+     * @param taskId the id of the execution
+     * @param runningMillis the time since the attempt started
+     */
+    public record RunningTask(String task, String taskId, long runningMillis) {}
+
+    /** Creates a report with the current uptime, load and heap usage of this JVM, and without an epoch. */
+    public static NodeReport capture(
+            int inFlight, List<RunningTask> running, @Nullable String suspect, List<OverdueTask> overdue) {
+        MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+        return new NodeReport(
+                ManagementFactory.getRuntimeMXBean().getUptime(),
+                ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage(),
+                heap.getUsed(),
+                heap.getMax(),
+                inFlight,
+                running,
+                suspect,
+                overdue,
+                UNKNOWN_EPOCH);
+    }
+
+    /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
+    public NodeReport withEpoch(long newEpoch) {
+        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, newEpoch);
+    }
+}

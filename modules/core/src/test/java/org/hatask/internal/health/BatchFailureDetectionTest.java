@@ -1,0 +1,195 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
+import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
+import static org.hatask.NodeHealthChangedEvent.Status.SICK;
+import static org.hatask.NodeHealthChangedEvent.Status.SUSPECT;
+import static org.hatask.NodeHealthChangedEvent.Status.UP;
+import static org.hatask.internal.health.HealthFixture.BATCH;
+import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
+import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests this requirement on the caller's side, with exact timing: "A batch system finishes tasks within 5 minutes; a server is faulty
+ * when a single task has not ended after 10 minutes. A recovered server gets tasks again."
+ */
+class BatchFailureDetectionTest {
+
+    private final HealthFixture fixture = new HealthFixture(3);
+
+    @Test
+    void aServerIsFaultyWhenASingleTaskHasNotEndedAfterTenMinutes() {
+        fixture.call("n3", BATCH, Duration.ofMinutes(5), SUCCEEDED);
+        AttemptPermit trial = fixture.startAttempt("n2", BATCH);
+
+        fixture.advanceSeconds(9 * 60 + 59);
+        assertThat(fixture.status("n2")).as("9:59").isEqualTo(UP);
+
+        trial.complete(TIMED_OUT, fixture.advanceSeconds(1).nanos);
+        assertThat(fixture.status("n2")).as("10:00").isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).contains("bean.batch").contains("timeout");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+
+        fixture.advanceSeconds(61);
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+    }
+
+    @Test
+    void longCallsWithinTheirTimeoutLeaveTheNodeHealthy() {
+        List<AttemptPermit> trials = Stream.generate(() -> fixture.startAttempt("n2", BATCH))
+                .limit(20)
+                .toList();
+
+        fixture.advanceSeconds(4 * 60);
+        trials.forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
+
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void aSicknessIsReportedAlthoughASuspicionOvertakesIt() {
+        whenTheBreakerOfN2Opens(() -> fixture.reports.put("n2", report("n2", "task x is stuck")));
+
+        fixture.makeSick("n2");
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> SUSPECT");
+    }
+
+    @Test
+    void aSicknessIsReportedAlthoughItsNodeLeavesAtOnce() {
+        whenTheBreakerOfN2Opens(() -> fixture.members = List.of(fixture.node("n1"), fixture.node("n3")));
+
+        fixture.makeSick("n2");
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK");
+    }
+
+    @Test
+    void aSicknessIsReportedAlthoughItsNodeIsUnreachableAtOnce() {
+        whenTheBreakerOfN2Opens(() -> {
+            fixture.unreachable.add("n2");
+            fixture.nanos += Duration.ofSeconds(1).toNanos();
+        });
+
+        fixture.makeSick("n2");
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> UNREACHABLE");
+    }
+
+    /** Runs the action and a timer tick after a call has opened the breaker, but before the calling thread publishes the change. */
+    private void whenTheBreakerOfN2Opens(Runnable happening) {
+        fixture.registry
+                .circuitBreaker("ha-task-n2")
+                .getEventPublisher()
+                .onStateTransition(event -> fixture.onNextViewRead(() -> {
+                    happening.run();
+                    fixture.advance(Duration.ZERO);
+                }));
+    }
+
+    @Test
+    void oneShortTimeoutDoesNotMakeANodeSick() {
+        fixture.call("n2", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
+
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void aNodesReportAboutItselfIsTrusted() {
+        fixture.reports.put("n2", report("n2", "task x is stuck"));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
+        assertThat(fixture.reason("n2")).isEqualTo("task x is stuck");
+
+        fixture.reports.put("n2", report("n2", null));
+
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+    }
+
+    @Test
+    void theSameTaskOverdueOnTwoNodesIsASickTaskAndNoFurtherNodeIsEjectedForIt() {
+        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_000)));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
+
+        fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 600_000)));
+        fixture.advance(Duration.ZERO);
+
+        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
+        assertThat(fixture.status("n3")).isEqualTo(UP);
+        assertThat(fixture.sickTasks).singleElement().satisfies(task -> {
+            assertThat(task.task()).isEqualTo("report");
+            assertThat(task.nodes()).containsExactly("n2", "n3");
+        });
+        assertThat(fixture.health.sickTasks()).isEqualTo(fixture.sickTasks);
+    }
+
+    @Test
+    void aTaskThatMovesOnToASecondNodeAndIsOverdueThereIsSickToo() {
+        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_000)));
+        fixture.advance(Duration.ZERO);
+        fixture.reports.put("n2", report("n2", null));
+        fixture.advanceSeconds(10 * 60 + 30);
+
+        fixture.reports.put("n3", report("n3", null, overdue("t1", "n3", 600_000)));
+        fixture.advance(Duration.ZERO);
+
+        assertThat(fixture.status("n3")).isEqualTo(UP);
+        assertThat(fixture.sickTasks).hasSize(1);
+    }
+
+    @Test
+    void reportsOfOtherNodesOnlyShowThatTheTaskIsSick() {
+        // Only the caller n3 reports the overdue task; n2 does not.
+        fixture.reports.put("n3", report("n3", null, overdue("t1", "n2", 600_000)));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+
+        fixture.reports.put("n1", report("n1", null, overdue("t2", "n1", 600_000)));
+        fixture.advance(Duration.ZERO);
+
+        assertThat(fixture.sickTasks).hasSize(1);
+        assertThat(fixture.health.isNodeResponsible("report", "n1")).isFalse();
+    }
+
+    @Test
+    void twoNodesThatFindOutAtTheSameTimeBlameTheOneWhereItBegan() {
+        fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 600_100)));
+        fixture.advance(Duration.ZERO);
+        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_900)));
+        fixture.advance(Duration.ZERO);
+
+        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
+        assertThat(fixture.status("n3")).isEqualTo(PROBING);
+    }
+
+    @Test
+    void aSilentNodeIsUnreachableUntilItSpeaksAgain() {
+        fixture.unreachable.add("n2");
+        assertThat(fixture.admittedIds()).as("at once").containsExactly("n1", "n3");
+        assertThat(fixture.advanceSeconds(1).status("n2").name())
+                .as("when the condition persists")
+                .isEqualTo("UNREACHABLE");
+
+        // The backoff is over, but no dial has succeeded yet.
+        fixture.unreachable.remove("n2");
+        assertThat(fixture.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
+
+        fixture.reports.put("n2", report("n2", null));
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
+    }
+
+    private HealthReport report(String id, String suspect, OverdueTask... overdue) {
+        return new HealthReport(id, fixture.node(id).incarnation(), suspect, List.of(overdue));
+    }
+
+    private static OverdueTask overdue(String taskId, String node, long millis) {
+        return new OverdueTask("report", taskId, node, millis);
+    }
+}

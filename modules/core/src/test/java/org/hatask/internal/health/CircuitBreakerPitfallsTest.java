@@ -1,0 +1,233 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
+import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
+import static org.hatask.NodeHealthChangedEvent.Status.SICK;
+import static org.hatask.NodeHealthChangedEvent.Status.UP;
+import static org.hatask.internal.health.HealthFixture.BATCH;
+import static org.hatask.internal.health.HealthFixture.BROKE;
+import static org.hatask.internal.health.HealthFixture.QUOTE;
+import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
+import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests cases in which a plain Resilience4j circuit breaker was seen to give the wrong result. */
+class CircuitBreakerPitfallsTest {
+
+    private static final Duration SLOW = Duration.ofMillis(1500);
+    private static final Outcome BUSINESS_ERROR = Outcome.Failed.of(new IllegalStateException("no such account"));
+
+    private final HealthFixture fixture = new HealthFixture(3);
+
+    @Test
+    void tenTimeoutsAreEnough() {
+        fixture.calls(10, "n2", Duration.ofMillis(10), BROKE);
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    @Test
+    void fastFailuresAndSlowSuccessesAreOneRate() {
+        for (int i = 0; i < 5; i++) {
+            fixture.call("n2", QUOTE, Duration.ofMillis(1), BROKE);
+            fixture.call("n2", QUOTE, SLOW, SUCCEEDED);
+        }
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).contains("10 of 10").contains("(5 too slow, 5 without a response)");
+    }
+
+    @Test
+    void aCallThatWasSlowInFlightCountsOnce() {
+        List<AttemptPermit> trials = new ArrayList<>();
+        for (int i = 0; i < 9; i++) {
+            trials.add(fixture.startAttempt("n2", QUOTE));
+        }
+        fixture.advanceSeconds(2).advanceSeconds(2);
+        trials.forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
+        trials.forEach(trial -> trial.complete(TIMED_OUT, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).as("nine calls").isEqualTo(UP);
+
+        fixture.calls(1, "n2", SLOW, SUCCEEDED);
+
+        assertThat(fixture.status("n2")).as("ten calls").isEqualTo(SICK);
+    }
+
+    @Test
+    void everyTaskIsMeasuredByItsOwnThreshold() {
+        for (int i = 0; i < 20; i++) {
+            fixture.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
+            fixture.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
+            fixture.advanceSeconds(0);
+        }
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+        // Only the calls of the last minute count.
+        assertThat(fixture.status("n3")).isEqualTo(UP);
+
+        HealthFixture wide = new HealthFixture(
+                3, new FailureSettings(80, Duration.ofHours(1), 5, Duration.ofSeconds(30), Duration.ofMinutes(5), 50));
+        for (int i = 0; i < 5; i++) {
+            wide.call("n2", BATCH, Duration.ofMinutes(4), SUCCEEDED);
+            wide.call("n3", BATCH, Duration.ofMillis(5 * 60_000 + 1), SUCCEEDED);
+        }
+        assertThat(wide.status("n2")).isEqualTo(UP);
+        assertThat(wide.status("n3")).isEqualTo(SICK);
+        assertThat(wide.reason("n3")).contains("5 too slow");
+    }
+
+    @Test
+    void resultsOfCallsBegunBeforeTheOpeningDoNotDecideTheReturn() {
+        List<AttemptPermit> before = new ArrayList<>();
+        for (int i = 0; i < 20; i++) {
+            before.add(fixture.startAttempt("n2", BATCH));
+        }
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+
+        before.subList(0, 10).forEach(trial -> trial.complete(BROKE, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+        before.subList(10, 20).forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
+
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+    }
+
+    @Test
+    void probesThatHangEndTheProbing() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        for (int i = 0; i < 5; i++) {
+            assertThat(fixture.startAttempt("n2", QUOTE)).isNotNull();
+        }
+        assertThat(fixture.startAttempt("n2", QUOTE)).as("a sixth probe").isNull();
+        assertThat(fixture.admittedIds()).as("while all probes are under way").doesNotContain("n2");
+
+        fixture.advance(SLOW);
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were bad (5 too slow, 0 without a response)");
+    }
+
+    @Test
+    void toBeACandidateCostsNoPermit() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        for (int i = 0; i < 1000; i++) {
+            assertThat(fixture.admittedIds()).contains("n2");
+        }
+
+        for (int i = 0; i < 5; i++) {
+            assertThat(fixture.startAttempt("n2", QUOTE)).isNotNull();
+        }
+    }
+
+    static Stream<Outcome> noEvidence() {
+        return Stream.of(
+                new Outcome.NotSent("no connection"),
+                new Outcome.Refused(Refusal.BUSY, "busy"),
+                new Outcome.Refused(Refusal.DRAINING, "draining"),
+                new Outcome.Refused(Refusal.SUSPECT, "suspect"),
+                new Outcome.Cancelled());
+    }
+
+    @ParameterizedTest
+    @MethodSource("noEvidence")
+    void anInconclusiveCallReleasesThePermit(Outcome outcome) {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+
+        fixture.calls(50, "n2", Duration.ZERO, outcome);
+
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+    }
+
+    @ParameterizedTest
+    @MethodSource("noEvidence")
+    void anInconclusiveCallIsNoEvidenceAgainstANode(Outcome outcome) {
+        fixture.calls(50, "n2", Duration.ZERO, outcome);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+
+        // These calls do not count in favour of the node either.
+        fixture.calls(10, "n2", Duration.ZERO, BROKE);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    @Test
+    void anAttemptThatWasGivenUpBeforeItWasSentGivesThePermitBack() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        for (int i = 0; i < 20; i++) {
+            AttemptPermit trial = fixture.startAttempt("n2", QUOTE);
+            assertThat(trial).isNotNull();
+            trial.abandon();
+        }
+    }
+
+    @Test
+    void errorsOfTheTaskCountByTheirDurationOnly() {
+        fixture.calls(50, "n2", Duration.ofMillis(10), BUSINESS_ERROR);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+
+        fixture.calls(10, "n3", SLOW, BUSINESS_ERROR);
+        assertThat(fixture.status("n3")).isEqualTo(SICK);
+    }
+
+    @Test
+    void aCallerWithHardlyAnyTimeLeftLearnsNothingFromItsRunningOut() {
+        for (int i = 0; i < 20; i++) {
+            Attempt hurried = new Attempt(QUOTE, "h" + i, 1, 0, fixture.nanos + 5_000_000, "n1");
+            AttemptPermit trial = fixture.health.startAttempt(fixture.node("n2"), hurried, false, fixture.nanos);
+            fixture.nanos += 5_000_000;
+            trial.complete(TIMED_OUT, fixture.nanos);
+        }
+
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void theJudgementBelongsToAProcessAndNotToItsName() {
+        fixture.calls(9, "n2", Duration.ZERO, BROKE);
+        fixture.restart("n2");
+
+        fixture.calls(9, "n2", Duration.ZERO, BROKE);
+
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void aNodeThatWasStartedAgainWhileItWasSickReturnsThroughProbes() {
+        fixture.makeSick("n2");
+        fixture.restart("n2");
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        assertThat(fixture.reason("n2"))
+                .startsWith("the node was restarted; its previous incarnation was unhealthy: 10 of 10 calls");
+
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+    }
+
+    @Test
+    void theOwnNodeIsJudgedLikeAnyOther() {
+        fixture.makeSick("n1");
+
+        assertThat(fixture.status("n1")).isEqualTo(SICK);
+        assertThat(fixture.admittedIds()).containsExactly("n2", "n3");
+    }
+}

@@ -1,0 +1,144 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.NodeHealthChangedEvent.Status.SICK;
+import static org.hatask.internal.health.HealthFixture.QUOTE;
+import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.health.EjectionGuard.EjectionCandidate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class EjectionGuardTest {
+
+    @ParameterizedTest
+    @CsvSource({
+        // nodes, sick, max ejected %, ejected, panic
+        "1, 1,  50, 0, true",
+        "2, 1,  50, 1, false",
+        "2, 1,  49, 0, false",
+        "2, 2,  50, 0, true",
+        "2, 2, 100, 0, true",
+        "3, 1,  50, 1, false",
+        "3, 1,  33, 0, false",
+        "3, 2,  50, 0, true",
+        "3, 3, 100, 0, true",
+        "4, 2,  50, 2, false",
+        "4, 2,  49, 1, false",
+        "5, 1,  50, 1, false",
+        "5, 2,  50, 2, false",
+        "5, 2,  20, 1, false",
+        "5, 2,   0, 0, false",
+        "5, 3,  50, 0, true"
+    })
+    void asManyAreLeftOutAsTheGuardAllows(int nodes, int sick, int maxEjected, int ejected, boolean panic) {
+        List<EjectionCandidate> living = new ArrayList<>();
+        for (int i = 0; i < nodes; i++) {
+            living.add(new EjectionCandidate("n" + i, i < sick, 100 - i));
+        }
+
+        EjectionGuard.EjectionDecision verdict = EjectionGuard.decide(living, maxEjected);
+
+        assertThat(verdict.ejected()).hasSize(ejected);
+        assertThat(verdict.panic()).isEqualTo(panic);
+    }
+
+    @Test
+    void theNodeThatBecameSickFirstIsEjectedFirst() {
+        List<EjectionCandidate> living = List.of(
+                new EjectionCandidate("late", true, 9),
+                new EjectionCandidate("early", true, 5),
+                new EjectionCandidate("a", false, 0),
+                new EjectionCandidate("b", false, 0),
+                new EjectionCandidate("c", false, 0));
+
+        assertThat(EjectionGuard.decide(living, 20).ejected()).containsExactly("early");
+    }
+
+    @Test
+    void ofTwoNodesOneIsLeftOutAndNeverBoth() {
+        HealthFixture fixture = new HealthFixture(2);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1");
+
+        fixture.makeSick("n1");
+
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.health.isPanic()).isTrue();
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2");
+        assertThat(fixture.status("n1")).isEqualTo(SICK);
+        assertThat(fixture.reason("n1")).endsWith("the node still gets calls, because too many nodes would be ejected");
+    }
+
+    @Test
+    void ofThreeNodesASecondSickOneBringsTheFirstBack() {
+        HealthFixture fixture = new HealthFixture(3);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+
+        fixture.makeSick("n3");
+
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void panicEndsWhenFewerNodesAreSick() {
+        HealthFixture fixture = new HealthFixture(3).makeSick("n2").makeSick("n3");
+        assertThat(fixture.panic).isTrue();
+        fixture.advanceSeconds(31);
+
+        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
+
+        assertThat(fixture.panic).isFalse();
+        assertThat(fixture.admittedIds())
+                .as("n3 is left out again, but for probes")
+                .contains("n1", "n3");
+        for (int i = 0; i < 5; i++) {
+            fixture.startAttempt("n3", QUOTE);
+        }
+        assertThat(fixture.startAttempt("n3", QUOTE)).isNull();
+    }
+
+    @Test
+    void ofFiveNodesTwoAreLeftOutAndAThirdMeansPanic() {
+        HealthFixture fixture = new HealthFixture(5).makeSick("n2").makeSick("n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n4", "n5");
+
+        fixture.makeSick("n4");
+
+        assertThat(fixture.panic).isTrue();
+        assertThat(fixture.admittedIds()).hasSize(5);
+    }
+
+    @Test
+    void onlyTheLivingAreCounted() {
+        HealthFixture fixture = new HealthFixture(5);
+        fixture.unreachable.add("n4");
+        fixture.unreachable.add("n5");
+        fixture.advanceSeconds(1);
+        fixture.makeSick("n2");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+
+        fixture.makeSick("n3");
+
+        assertThat(fixture.panic).as("two of three").isTrue();
+        assertThat(fixture.admittedIds()).as("all that are alive").containsExactly("n1", "n2", "n3");
+    }
+
+    @Test
+    void aTaskWhoseOnlyNodesAreLeftOutGoesThereAllTheSame() {
+        HealthFixture fixture = new HealthFixture(3).makeSick("n2");
+        List<Node> only = List.of(fixture.node("n2"));
+
+        assertThat(fixture.health.admitNodes(only)).isEmpty();
+        assertThat(fixture.health.fallbackNodes(only)).isEqualTo(only);
+        assertThat(fixture.health.startAttempt(only.get(0), fixture.attempt(QUOTE), true, fixture.nanos))
+                .isNotNull();
+    }
+}

@@ -1,0 +1,222 @@
+package org.hatask.internal.health;
+
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.HaTask;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+
+/** Runs the failure detection of node n1 on a clock that the test advances. */
+final class HealthFixture implements HealthListener {
+
+    static final Outcome SUCCEEDED = new Outcome.Succeeded("x");
+    static final Outcome TIMED_OUT = new Outcome.Unknown("no answer", true);
+    static final Outcome BROKE = new Outcome.Unknown("the connection broke", false);
+
+    /** The default values of the properties. */
+    static final FailureSettings DEFAULTS =
+            new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
+
+    @SuppressWarnings("unused")
+    static class SampleTasks {
+
+        @HaTask
+        public void quote() {}
+
+        @HaTask(timeout = "10m")
+        public void batch() {}
+
+        @HaTask(timeout = "600ms")
+        public void brief() {}
+    }
+
+    static final TaskDefinition QUOTE = Tasks.of(SampleTasks.class, "quote");
+    static final TaskDefinition BATCH = Tasks.of(SampleTasks.class, "batch");
+    static final TaskDefinition BRIEF = Tasks.of(SampleTasks.class, "brief");
+
+    final Set<String> unreachable = new HashSet<>();
+    final Map<String, HealthReport> reports = new HashMap<>();
+    final List<String> changes = new ArrayList<>();
+    final List<SickTask> sickTasks = new ArrayList<>();
+    final CircuitBreakerRegistry registry;
+    final NodeHealth health;
+    List<Node> members;
+    boolean panic;
+    long nanos = -5_000_000_000L;
+
+    Runnable onClockRead = () -> {};
+    private Runnable meanwhile = () -> {};
+    private int tasks;
+
+    HealthFixture(int nodes) {
+        this(nodes, DEFAULTS);
+    }
+
+    HealthFixture(int nodes, FailureSettings settings) {
+        this(nodes, settings, CircuitBreakerRegistry.ofDefaults());
+    }
+
+    HealthFixture(int nodes, FailureSettings settings, CircuitBreakerRegistry registry) {
+        this.registry = registry;
+        members = new ArrayList<>();
+        for (int i = 1; i <= nodes; i++) {
+            members.add(node("n" + i, "a"));
+        }
+        health = new NodeHealth(
+                settings,
+                new NodeBreakers(registry, settings, this::breakerTime, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
+                Duration.ofMinutes(10),
+                this::view,
+                node -> !unreachable.contains(node.id()),
+                reports::values,
+                this,
+                () -> nanos,
+                Clock.fixed(Instant.EPOCH, ZoneOffset.UTC));
+        health.tick();
+    }
+
+    /** Runs the step once at the next read of the cluster view, which precedes the publishing of changes. Simulates another thread. */
+    void onNextViewRead(Runnable step) {
+        meanwhile = () -> {
+            meanwhile = () -> {};
+            step.run();
+        };
+    }
+
+    private long breakerTime() {
+        onClockRead.run();
+        return nanos;
+    }
+
+    private ClusterView view() {
+        meanwhile.run();
+        return new ClusterView(
+                members.get(0),
+                members,
+                null,
+                null,
+                null,
+                0,
+                OperatorCommands.NONE,
+                Assignment.NONE,
+                new CompletableFuture<>());
+    }
+
+    static Node node(String id, String incarnation) {
+        return aNode(id, id + "-" + incarnation).build();
+    }
+
+    Node node(String id) {
+        return members.stream().filter(node -> node.id().equals(id)).findFirst().orElseThrow();
+    }
+
+    void restart(String id) {
+        members = new ArrayList<>(members);
+        Node old = node(id);
+        members.remove(old);
+        health.tick();
+        members.add(node(id, "b"));
+        health.tick();
+    }
+
+    /** Advances the clock and then runs one tick of the health timer. */
+    HealthFixture advance(Duration time) {
+        nanos += time.toNanos();
+        health.tick();
+        return this;
+    }
+
+    HealthFixture advanceSeconds(long seconds) {
+        return advance(Duration.ofSeconds(seconds));
+    }
+
+    Attempt attempt(TaskDefinition task) {
+        return new Attempt(task, "t" + ++tasks, 1, 0, nanos + task.timeout().toNanos(), "n1");
+    }
+
+    /** Starts an attempt. Returns null if the node is not admitted. */
+    AttemptPermit startAttempt(String id, TaskDefinition task) {
+        return health.startAttempt(node(id), attempt(task), false, nanos);
+    }
+
+    /** Simulates a call of the given duration, without a timer tick during the call. */
+    void call(String id, TaskDefinition task, Duration time, Outcome outcome) {
+        AttemptPermit trial = startAttempt(id, task);
+        if (trial == null) {
+            throw new AssertionError(id + " takes no call");
+        }
+        nanos += time.toNanos();
+        trial.complete(outcome, nanos);
+    }
+
+    void calls(int count, String id, Duration time, Outcome outcome) {
+        for (int i = 0; i < count; i++) {
+            call(id, QUOTE, time, outcome);
+        }
+    }
+
+    /** Makes a node sick without advancing the clock. */
+    HealthFixture makeSick(String id) {
+        calls(10, id, Duration.ZERO, BROKE);
+        return this;
+    }
+
+    Status status(String id) {
+        return health.condition(node(id)).status();
+    }
+
+    String reason(String id) {
+        return String.valueOf(health.condition(node(id)).reason());
+    }
+
+    /** Returns the ids of the nodes that may get the next call. */
+    List<String> admittedIds() {
+        return health.admitNodes(members).stream().map(Node::id).toList();
+    }
+
+    /** Returns how many of a hundred calls the node is admitted for. */
+    int share(String id) {
+        int share = 0;
+        for (int i = 0; i < 100; i++) {
+            if (admittedIds().contains(id)) {
+                share++;
+            }
+        }
+        return share;
+    }
+
+    @Override
+    public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
+        changes.add(node.id() + " " + before.status() + " -> " + after.status());
+    }
+
+    @Override
+    public void panicChanged(boolean panic, int sick, int living) {
+        this.panic = panic;
+    }
+
+    @Override
+    public void sickTaskDetected(SickTask task) {
+        sickTasks.add(task);
+    }
+}

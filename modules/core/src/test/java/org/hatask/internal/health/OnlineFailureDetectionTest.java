@@ -1,0 +1,213 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
+import static org.hatask.NodeHealthChangedEvent.Status.RAMPING;
+import static org.hatask.NodeHealthChangedEvent.Status.SICK;
+import static org.hatask.NodeHealthChangedEvent.Status.UP;
+import static org.hatask.internal.health.HealthFixture.BROKE;
+import static org.hatask.internal.health.HealthFixture.QUOTE;
+import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
+import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * Tests this requirement with the default settings and exact timing: "An online system answers within 500 ms on average; a server is
+ * faulty when within one minute 80 % of the answers took longer than 1 s, timeouts included. A recovered server gets tasks again."
+ */
+class OnlineFailureDetectionTest {
+
+    private static final Duration USUAL = Duration.ofMillis(500);
+
+    private final HealthFixture fixture = new HealthFixture(3);
+
+    @Test
+    void aServerIsFaultyInTheSecondInWhichEightyPercentOfAMinutesAnswersWereSlow() {
+        // One call per second. The calls are fast for one minute, and then take two seconds.
+        Deque<AttemptPermit> slow = new ArrayDeque<>();
+        for (int second = 1; second <= 60 + 48; second++) {
+            assertThat(fixture.status("n2")).as("before second %d", second).isEqualTo(UP);
+            if (second <= 60) {
+                fixture.nanos += 500_000_000;
+                fixture.call("n2", QUOTE, USUAL, SUCCEEDED);
+            } else {
+                fixture.nanos += 1_000_000_000;
+                slow.remove().complete(SUCCEEDED, fixture.nanos);
+            }
+            fixture.advance(Duration.ZERO);
+            if (second > 58 && second <= 106) {
+                slow.add(fixture.startAttempt("n2", QUOTE));
+            }
+        }
+
+        assertThat(fixture.status("n2")).as("48 of 60").isEqualTo(SICK);
+        assertThat(fixture.reason("n2"))
+                .isEqualTo("48 of 60 calls within 1m were bad (48 too slow, 0 without a response)");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+    }
+
+    @Test
+    void theJudgementComesAlsoWhenOldGoodAnswersLeaveTheMinute() {
+        fixture.calls(3, "n2", Duration.ZERO, SUCCEEDED);
+        fixture.advanceSeconds(30);
+        fixture.calls(10, "n2", Duration.ZERO, BROKE);
+        fixture.advanceSeconds(29);
+        assertThat(fixture.status("n2")).as("10 of 13, second 59").isEqualTo(UP);
+
+        fixture.advanceSeconds(1);
+
+        assertThat(fixture.status("n2")).as("10 of 10, second 60").isEqualTo(SICK);
+    }
+
+    @Test
+    void fewerAnswersThanTheMinimumDecideNothing() {
+        fixture.calls(9, "n2", Duration.ofMillis(1001), SUCCEEDED);
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+
+        fixture.calls(1, "n2", Duration.ofMillis(1001), SUCCEEDED);
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    @Test
+    void exactlyASecondIsNotSlow() {
+        fixture.calls(20, "n2", Duration.ofSeconds(1), SUCCEEDED);
+
+        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void timeoutsCountAlsoWhereTheyComeBeforeASecondHasPassed() {
+        for (int i = 0; i < 10; i++) {
+            assertThat(fixture.status("n2")).isEqualTo(UP);
+            fixture.call("n2", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
+        }
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    @Test
+    void callsThatHangCountAsSoonAsASecondHasPassed() {
+        for (int i = 0; i < 10; i++) {
+            fixture.startAttempt("n2", QUOTE);
+        }
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
+
+        fixture.advance(Duration.ofNanos(1));
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    @Test
+    void afterQuarantineAndProbesARecoveredServerGetsAGrowingShare() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(30);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.admittedIds()).doesNotContain("n2");
+
+        fixture.advance(Duration.ofMillis(1));
+        assertThat(fixture.status("n2")).isEqualTo(PROBING);
+        assertThat(fixture.reason("n2")).startsWith("its quarantine is over; the cause was: 10 of 10 calls");
+        assertThat(fixture.admittedIds()).contains("n2");
+
+        fixture.calls(5, "n2", USUAL, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.share("n2")).isEqualTo(10);
+        assertThat(fixture.advanceSeconds(15).share("n2")).isEqualTo(50);
+        assertThat(fixture.advanceSeconds(15).share("n2")).isEqualTo(100);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+        assertThat(fixture.changes)
+                .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"OPEN", "HALF_OPEN", "CLOSED"})
+    void aStatusIsPublishedEvenIfItEndsBeforeThePublisherRuns(State overtaken) {
+        CircuitBreaker breaker = fixture.registry.circuitBreaker("ha-task-n2");
+        Runnable moveOn = () -> {
+            if (breaker.getState() == State.HALF_OPEN) {
+                fixture.calls(5, "n2", USUAL, SUCCEEDED);
+            } else {
+                fixture.advanceSeconds(31);
+            }
+        };
+        breaker.getEventPublisher().onStateTransition(event -> {
+            if (event.getStateTransition().getToState() == overtaken) {
+                fixture.onNextViewRead(moveOn);
+            }
+        });
+
+        fixture.makeSick("n2");
+        moveOn.run();
+        moveOn.run();
+
+        assertThat(fixture.changes)
+                .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
+    }
+
+    @Test
+    void listingAvailableNodesDoesNotConsumeARecoveringNodesShare() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(30);
+        fixture.advance(Duration.ofMillis(1));
+        fixture.calls(5, "n2", USUAL, SUCCEEDED);
+        int share = 0;
+        for (int i = 0; i < 100; i++) {
+            assertThat(fixture.health.availableNodes(fixture.members)).contains(fixture.node("n2"));
+            share += fixture.admittedIds().contains("n2") ? 1 : 0;
+        }
+        assertThat(share).isEqualTo(10);
+    }
+
+    @Test
+    void availableNodesExcludeSickAndUnreachableNodes() {
+        fixture.makeSick("n2");
+        fixture.unreachable.add("n3");
+
+        assertThat(fixture.health.availableNodes(fixture.members)).containsExactly(fixture.node("n1"));
+    }
+
+    @Test
+    void everyFailedReturnDoublesTheQuarantineUpToFiveMinutes() {
+        fixture.makeSick("n2");
+        List<Long> quarantines = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            long seconds = 0;
+            while (fixture.status("n2") == SICK) {
+                fixture.advanceSeconds(1);
+                seconds++;
+            }
+            // A quarantine ends when its duration is exceeded, not when the duration is reached.
+            quarantines.add(seconds - 1);
+            fixture.calls(5, "n2", Duration.ZERO, BROKE);
+            assertThat(fixture.status("n2")).isEqualTo(SICK);
+        }
+
+        assertThat(quarantines).containsExactly(30L, 60L, 120L, 240L, 300L, 300L);
+        assertThat(fixture.reason("n2")).isEqualTo("5 of 5 probes were bad (0 too slow, 5 without a response)");
+    }
+
+    @Test
+    void aServerThatFallsIllAgainOnTheRampIsEjectedAgain() {
+        fixture.makeSick("n2");
+        fixture.advanceSeconds(31);
+        fixture.calls(5, "n2", USUAL, SUCCEEDED);
+        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+
+        fixture.makeSick("n2");
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+        assertThat(fixture.admittedIds()).doesNotContain("n2");
+    }
+}

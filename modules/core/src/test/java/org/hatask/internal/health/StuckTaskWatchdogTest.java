@@ -1,0 +1,252 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.HaTask;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.support.StaticListableBeanFactory;
+
+/** Tests the detection of stuck tasks on the executing node, with a real executor. */
+@Timeout(30)
+class StuckTaskWatchdogTest {
+
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+
+    /** Tasks that finish when the test releases them. One of them responds to an interrupt. */
+    static class SampleTasks {
+
+        final CountDownLatch leave = new CountDownLatch(1);
+        final AtomicInteger entered = new AtomicInteger();
+        final AtomicInteger interrupts = new AtomicInteger();
+
+        @HaTask(timeout = "10m")
+        public void stubborn() {
+            entered.incrementAndGet();
+            while (leave.getCount() > 0) {
+                try {
+                    leave.await();
+                } catch (InterruptedException e) {
+                    interrupts.incrementAndGet();
+                }
+            }
+        }
+
+        @HaTask(timeout = "10m")
+        public void obedient() throws InterruptedException {
+            entered.incrementAndGet();
+            leave.await();
+        }
+
+        @HaTask
+        public void quick() {}
+    }
+
+    private final SampleTasks desk = new SampleTasks();
+    private final AtomicLong nanos = new AtomicLong(-7);
+    private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
+    private final List<String> givenUp = new ArrayList<>();
+    private final TaskExecutor executor;
+    private final StuckTaskWatchdog watchdog;
+    private boolean blamed = true;
+    private boolean othersAreHealthy = true;
+
+    StuckTaskWatchdogTest() {
+        beans.addBean("bean", desk);
+        Node self = aNode("n1", "i1").build();
+        executor = new TaskExecutor(
+                new ExecutorSettings(2, 4, false),
+                () -> 0,
+                () -> self,
+                new TaskInvoker(beans, CallerContext.NONE),
+                nanos::get,
+                TaskObserver.NONE,
+                CallerContext.NONE,
+                ArgumentChanges.IGNORED,
+                () -> false);
+        watchdog = new StuckTaskWatchdog(
+                executor, () -> "n1", (task, node) -> blamed, () -> othersAreHealthy, givenUp::add);
+    }
+
+    @AfterEach
+    void close() {
+        desk.leave.countDown();
+        executor.close();
+    }
+
+    private CompletableFuture<Outcome> submit(String method) {
+        TaskDefinition task = Tasks.of(SampleTasks.class, method);
+        return executor.submit(
+                new Attempt(
+                        task, method + "-1", 1, 0, nanos.get() + task.timeout().toNanos(), "n7"),
+                () -> new Object[0]);
+    }
+
+    private CompletableFuture<Outcome> begin(String method) {
+        int before = desk.entered.get();
+        CompletableFuture<Outcome> outcome = submit(method);
+        await().until(() -> desk.entered.get() > before);
+        return outcome;
+    }
+
+    private void passSeconds(long seconds) {
+        nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
+        watchdog.tick();
+    }
+
+    private static Refusal refusal(CompletableFuture<Outcome> outcome) {
+        return ((Outcome.Refused) outcome.join()).refusal();
+    }
+
+    @Test
+    void aTaskThatIgnoresItsTimeoutIsOverdueAfterFiveSecondsAndItsNodeSuspectAfterTen() {
+        begin("stubborn");
+
+        passSeconds(604);
+        assertThat(watchdog.state()).as("10:04").isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
+
+        passSeconds(1);
+        assertThat(watchdog.state().overdue())
+                .as("10:05")
+                .containsExactly(new OverdueTask("bean.stubborn", "stubborn-1", "n1", 605_000));
+        assertThat(watchdog.state().suspect()).isNull();
+        await().until(() -> desk.interrupts.get() == 1);
+        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
+
+        passSeconds(4);
+        assertThat(watchdog.state().suspect()).as("10:09").isNull();
+        passSeconds(1);
+        assertThat(watchdog.state().suspect())
+                .as("10:10")
+                .contains("bean.stubborn")
+                .contains("stubborn-1");
+        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
+        assertThat(givenUp).singleElement().satisfies(cause -> assertThat(cause).contains("n1 is suspect"));
+
+        passSeconds(60);
+        assertThat(desk.interrupts).as("the task is interrupted once").hasValue(1);
+        assertThat(givenUp).hasSize(1);
+    }
+
+    @Test
+    void theNodeTakesWorkAgainWhenTheTaskHasEnded() {
+        CompletableFuture<Outcome> outcome = begin("stubborn");
+        passSeconds(600);
+        passSeconds(10);
+        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
+
+        desk.leave.countDown();
+        assertThat(outcome).succeedsWithin(PATIENCE);
+        passSeconds(0);
+
+        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
+        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
+    }
+
+    @Test
+    void aTaskThatHeedsTheInterruptLeavesNoSuspicionAndItsOutcomeIsUnknown() {
+        CompletableFuture<Outcome> outcome = begin("obedient");
+
+        passSeconds(600);
+
+        assertThat(outcome).succeedsWithin(PATIENCE).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
+            assertThat(unknown.timedOut()).isTrue();
+            assertThat(unknown.reason()).contains("timeout of 10m");
+        });
+        passSeconds(10);
+        assertThat(watchdog.state()).isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
+    }
+
+    @Test
+    void queuedCallsAreRefusedAndMoveOn() {
+        begin("stubborn");
+        begin("stubborn");
+        CompletableFuture<Outcome> waiting = submit("stubborn");
+        assertThat(executor.queued()).isEqualTo(1);
+        passSeconds(600);
+        passSeconds(10);
+
+        desk.leave.countDown();
+
+        assertThat(waiting).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Refused.class);
+    }
+
+    @Test
+    void timeInTheQueueIsNotTimeOfRunning() {
+        begin("stubborn");
+        begin("stubborn");
+        passSeconds(300);
+        submit("stubborn");
+        passSeconds(304);
+
+        assertThat(executor.overruns(Duration.ofSeconds(5))).isEmpty();
+        passSeconds(1);
+        assertThat(executor.overruns(Duration.ofSeconds(5))).hasSize(2);
+    }
+
+    @Test
+    void aNodeIsNotSuspectForATaskThatIsToBlameItself() {
+        blamed = false;
+        begin("stubborn");
+        passSeconds(600);
+        passSeconds(10);
+
+        assertThat(watchdog.state().suspect()).isNull();
+        assertThat(watchdog.state().overdue()).hasSize(1);
+        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
+        assertThat(givenUp).isEmpty();
+    }
+
+    @Test
+    void anIrreplaceableNodeKeepsWorkingUntilAReplacementExists() {
+        othersAreHealthy = false;
+        begin("stubborn");
+        passSeconds(600);
+        passSeconds(10);
+        assertThat(watchdog.state().suspect()).isNotNull();
+        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
+        assertThat(givenUp).isEmpty();
+
+        othersAreHealthy = true;
+        passSeconds(1);
+
+        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
+        assertThat(givenUp).hasSize(1);
+    }
+
+    @Test
+    void aWithdrawnNodeReturnsWhenNoReplacementIsLeft() {
+        begin("stubborn");
+        passSeconds(600);
+        passSeconds(10);
+        assertThat(givenUp).hasSize(1).doesNotContainNull();
+
+        othersAreHealthy = false;
+        passSeconds(1);
+
+        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
+        assertThat(givenUp).hasSize(2).last().isNull();
+    }
+}

@@ -1,0 +1,53 @@
+package org.hatask.internal.jdbc.rows;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.Optional;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.Database;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An idempotency key with the name of its task. The store keeps at most one task for each such pair, so a repeated
+ * submission has no effect. A transaction that needs several keys locks them in the order of {@link #compareTo}, to
+ * avoid deadlocks.
+ */
+public record IdempotencyKey(String task, String key) implements Comparable<IdempotencyKey> {
+
+    private static final Comparator<IdempotencyKey> ORDER =
+            Comparator.comparing(IdempotencyKey::task).thenComparing(IdempotencyKey::key);
+
+    public static Optional<IdempotencyKey> of(TaskRecord task) {
+        return of(task.task(), task.key());
+    }
+
+    public static Optional<IdempotencyKey> of(String task, @Nullable String key) {
+        return key == null ? Optional.empty() : Optional.of(new IdempotencyKey(task, key));
+    }
+
+    /** Reads a row of the key table. */
+    public static IdempotencyKey read(ResultSet row, Database database) throws SQLException {
+        String key = database == Database.MYSQL
+                ? new String(row.getBytes("idempotency_key"), StandardCharsets.UTF_8)
+                : row.getString("idempotency_key");
+        return new IdempotencyKey(row.getString("task"), key);
+    }
+
+    /** Returns the value in the key table. MySQL stores bytes, because it ignores trailing spaces when it compares texts. */
+    public Object storedKey(Database database) {
+        return database == Database.MYSQL ? key.getBytes(StandardCharsets.UTF_8) : key;
+    }
+
+    /** Returns the parameters {@code task}, {@code key} and {@code id} for a row of the key table. */
+    public Map<String, ?> row(Database database, String ownerId) {
+        return Map.of("task", task, "key", storedKey(database), "id", ownerId);
+    }
+
+    @Override
+    public int compareTo(IdempotencyKey other) {
+        return ORDER.compare(this, other);
+    }
+}

@@ -1,0 +1,45 @@
+package org.hatask.internal.jdbc.rows;
+
+import java.time.Duration;
+import org.hatask.internal.jdbc.Schema;
+
+/**
+ * The settings of a {@code JdbcTaskStore}.
+ *
+ * @param dataSourceName the name of the data source, for log and error messages
+ * @param prefix the start of all table names, optionally with a schema
+ * @param cluster the cluster name; the store reads and changes only the rows of this cluster
+ * @param maxPayload the maximum length, in characters, of the arguments, of a result and of a checkpoint
+ * @param statementTimeout the timeout of one statement
+ * @param createTables whether to create missing tables; in H2 they are always created
+ * @param encryption whether values are encrypted, and with which keys
+ */
+public record JdbcStoreSettings(
+        String dataSourceName,
+        String prefix,
+        String cluster,
+        int maxPayload,
+        Duration statementTimeout,
+        boolean createTables,
+        Encryption encryption) {
+
+    /**
+     * Rejects a cluster name that would need escaping, because the name is inserted into SQL statements as a literal.
+     */
+    public JdbcStoreSettings {
+        if (!cluster.matches("[A-Za-z0-9.:_-]{1,255}")) {
+            throw new IllegalArgumentException(
+                    "The cluster name '" + cluster
+                            + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
+        }
+    }
+
+    public Schema schema() {
+        return new Schema(prefix, createTables);
+    }
+
+    /** Returns the name of the task table. */
+    public String table() {
+        return prefix + "task";
+    }
+}

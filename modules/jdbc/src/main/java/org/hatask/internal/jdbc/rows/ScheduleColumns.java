@@ -1,0 +1,201 @@
+package org.hatask.internal.jdbc.rows;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Types;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.HaSchedule;
+import org.hatask.Misfire;
+import org.hatask.Timing;
+import org.hatask.internal.durable.model.StoredTimes;
+import org.hatask.internal.durable.model.TaskJson;
+import org.hatask.internal.durable.schedule.Declarations;
+import org.hatask.internal.durable.schedule.RunHistory;
+import org.hatask.internal.durable.schedule.RunTemplate;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.schedule.Timetable;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts a {@link Schedule} to and from its row. With encryption, the columns with application data are encrypted, and the column {@code
+ * seal} authenticates the others. Thread-safe.
+ */
+public record ScheduleColumns(EncryptedColumns encryption, Database database) {
+
+    private record PlainColumn(String name, int sqlType, Function<Schedule, @Nullable Object> value) {}
+
+    private static final List<PlainColumn> PLAIN = List.of(
+            time("created_at", Schedule::createdAt),
+            text("moved_to", Schedule::movedTo),
+            time("ended_at", Schedule::endedAt),
+            new PlainColumn("paused", Types.BOOLEAN, Schedule::paused),
+            text("timings", row -> json(row.timetable().timings())),
+            text("declared_timings", row -> json(row.declaredTimings())),
+            text("former_timings", row -> json(row.timetable().former())),
+            text("default_zone", row -> row.timetable().zone().getId()),
+            text("misfire", row -> row.misfire().name()),
+            time("next_at", row -> row.timetable().next()),
+            time("due_at", Schedule::dueAt),
+            text("run_id", row -> row.run() == null ? null : row.run().id()),
+            text("run_kind", row -> row.run() == null ? null : row.run().kind().name()),
+            number("max_attempts", row -> row.template().maxAttempts()),
+            number("priority", row -> row.template().priority()),
+            text("on_failure", row -> row.template().onFailure()),
+            text("declarations", row -> json(row.declarations().all())),
+            number("runs", row -> row.history().totals().runs()),
+            number("failed_runs", row -> row.history().totals().failed()),
+            number("missed_times", row -> row.history().totals().missed()),
+            time("missed_from", row -> row.history().totals().missedFrom()),
+            text("failed_run_id", row -> row.history().failedRunId()),
+            time("busy_until", row -> row.history().busyUntil()));
+
+    /** The columns that each write sets from the parameters of the same names. */
+    public static final List<String> WRITTEN = Stream.concat(
+                    PLAIN.stream().map(PlainColumn::name),
+                    Stream.of("recent_runs", "arguments", "task_key", "encryption_key", "seal"))
+            .toList();
+
+    public static final String SUMMARY = PLAIN.stream()
+            .map(PlainColumn::name)
+            .collect(Collectors.joining(", ", "task, id, version, recent_runs, encryption_key, seal, ", ""));
+
+    private static PlainColumn text(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.VARCHAR, value);
+    }
+
+    private static PlainColumn number(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.BIGINT, value);
+    }
+
+    private static PlainColumn time(String name, Function<Schedule, @Nullable Object> value) {
+        return new PlainColumn(name, Types.TIMESTAMP, value);
+    }
+
+    private static @Nullable String json(@Nullable Object value) {
+        return value == null ? null : TaskJson.toJson(value);
+    }
+
+    /** Returns the parameters {@code task} and {@code id}. MySQL stores the id as bytes, because it ignores trailing spaces in texts. */
+    public Map<String, Object> parameters(Schedule.Key key) {
+        Object id = database == Database.MYSQL ? key.id().getBytes(StandardCharsets.UTF_8) : key.id();
+        return new HashMap<>(Map.of("task", key.task(), "id", id));
+    }
+
+    /** Returns the parameters of the key, the version that was read, and {@link #WRITTEN}. */
+    public Map<String, Object> parameters(Schedule schedule) {
+        Map<String, Object> values = parameters(schedule.key());
+        values.put("version", schedule.version());
+        for (PlainColumn column : PLAIN) {
+            values.put(column.name(), SqlSession.nullable(column.value().apply(schedule), column.sqlType()));
+        }
+        String location = location(schedule.key(), schedule.version() + 1);
+        BiConsumer<String, @Nullable String> seal = (column, value) ->
+                values.put(column, SqlSession.nullable(encryption.seal(location, column, value), Types.VARCHAR));
+        seal.accept("recent_runs", json(schedule.history().recent()));
+        seal.accept("arguments", schedule.template().arguments());
+        seal.accept("task_key", schedule.template().taskKey());
+        values.put("seal", encryption.seal(location + plainValues(schedule), "seal", ""));
+        values.put("encryption_key", SqlSession.nullable(encryption.keyForWriting(), Types.VARCHAR));
+        return values;
+    }
+
+    private static String location(Schedule.Key key, long version) {
+        return TaskJson.toJson(List.of("schedule", key.task(), key.id(), version));
+    }
+
+    private static String plainValues(Schedule schedule) {
+        return TaskJson.toJson(PLAIN.stream()
+                .<@Nullable Object>map(column -> column.value().apply(schedule))
+                .toList());
+    }
+
+    public Schedule.Key readKey(ResultSet row) throws SQLException {
+        String id = database == Database.MYSQL
+                ? new String(row.getBytes("id"), StandardCharsets.UTF_8)
+                : row.getString("id");
+        return new Schedule.Key(row.getString("task"), id);
+    }
+
+    /**
+     * Reads a row whose encryption key this node accepts.
+     *
+     * @param whole false if the statement selects only {@link #SUMMARY}
+     * @throws RuntimeException if a value is invalid or fails authentication
+     */
+    public Schedule read(ResultSet row, boolean whole) throws SQLException {
+        Timing[] declared = readJson(row.getString("declared_timings"), Timing[].class);
+        String location = location(readKey(row), row.getLong("version"));
+        String runId = row.getString("run_id");
+        Schedule schedule = new Schedule(
+                readKey(row),
+                row.getLong("version"),
+                Objects.requireNonNull(readTime(row, "created_at")),
+                row.getString("moved_to"),
+                readTime(row, "ended_at"),
+                row.getBoolean("paused"),
+                new Timetable(
+                        readList(row.getString("timings"), Timing[].class),
+                        ZoneId.of(row.getString("default_zone")),
+                        Objects.requireNonNull(readTime(row, "next_at")),
+                        readJson(row.getString("former_timings"), Timetable.FormerTimings.class)),
+                declared == null ? null : List.of(declared),
+                Misfire.valueOf(row.getString("misfire")),
+                new RunTemplate(
+                        whole ? Objects.requireNonNull(encryption.open(location, "arguments", row)) : "",
+                        whole ? encryption.open(location, "task_key", row) : null,
+                        row.getInt("max_attempts"),
+                        row.getInt("priority"),
+                        row.getString("on_failure")),
+                new Declarations(readList(row.getString("declarations"), Declarations.Declaration[].class)),
+                runId == null
+                        ? null
+                        : new Schedule.CurrentRun(runId, Schedule.RunKind.valueOf(row.getString("run_kind"))),
+                new RunHistory(
+                        new HaSchedule.Totals(
+                                row.getLong("runs"),
+                                row.getLong("failed_runs"),
+                                row.getLong("missed_times"),
+                                readTime(row, "missed_from")),
+                        readList(encryption.open(location, "recent_runs", row), RunHistory.PastRun[].class),
+                        row.getString("failed_run_id"),
+                        readTime(row, "busy_until")));
+        Objects.requireNonNull(encryption.open(location + plainValues(schedule), "seal", row));
+        if (schedule.version() > TaskRows.MAX_COUNTER || !Objects.equals(schedule.dueAt(), readTime(row, "due_at"))) {
+            throw new IllegalArgumentException(
+                    "its version is out of range, or due_at does not match its other columns");
+        }
+        // Fails if the row cannot become a task.
+        schedule.template().toTask("", schedule.key(), Instant.EPOCH, Instant.EPOCH, "");
+        return schedule;
+    }
+
+    private static @Nullable Instant readTime(ResultSet row, String column) throws SQLException {
+        Instant time = SqlTimes.read(row, column);
+        return time == null ? null : StoredTimes.normalize(time);
+    }
+
+    private static <T> List<T> readList(@Nullable String json, Class<T[]> type) {
+        return List.of(Objects.requireNonNull(readJson(json, type)));
+    }
+
+    private static <T> @Nullable T readJson(@Nullable String json, Class<T> type) {
+        return json == null
+                ? null
+                : TaskJson.read(json, type)
+                        .orElseThrow(
+                                () -> new IllegalArgumentException("its JSON is not a valid " + type.getSimpleName()));
+    }
+}

@@ -1,0 +1,85 @@
+package org.hatask.internal.jdbc.rows;
+
+import java.sql.SQLException;
+import java.util.Set;
+import org.hatask.TaskStoreException;
+import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.text.Durations;
+import org.hatask.spi.StoreUnavailableException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.dao.DataAccessException;
+import org.springframework.dao.DataIntegrityViolationException;
+import org.springframework.jdbc.BadSqlGrammarException;
+import org.springframework.jdbc.support.SQLExceptionSubclassTranslator;
+import org.springframework.jdbc.support.SQLExceptionTranslator;
+import org.springframework.util.StringUtils;
+
+/** Translates SQL exceptions into task store exceptions, whose messages include a remedy. */
+public record SqlErrors(JdbcStoreSettings settings) {
+
+    private static final int ER_NET_PACKET_TOO_LARGE = 1153;
+
+    /** The classes are named, because the drivers are optional. */
+    private static final Set<String> PACKET_EXCEPTIONS = Set.of(
+            "com.mysql.cj.jdbc.exceptions.PacketTooBigException", "org.mariadb.jdbc.export.MaxAllowedPacketException");
+
+    private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
+
+    /**
+     * Translates the error of a failed statement. The error is permanent only if the database rejects the values. Every
+     * other error may be temporary. For example, MariaDB reports a temporarily read-only server with a general SQL
+     * state.
+     */
+    public TaskStoreException translate(SQLException e, @Nullable Database database) {
+        DataAccessException translated = TRANSLATOR.translate("durable tasks", null, e);
+        if (SqlStates.isSchemaError(e) || translated instanceof BadSqlGrammarException) {
+            return settings.schema()
+                    .problem(settings.dataSourceName(), database == null ? Database.OTHER : database, e);
+        }
+        boolean rejected = translated instanceof DataIntegrityViolationException || isTooLarge(e);
+        return rejected ? new TaskStoreException(describe("rejected the data", e), e) : unavailable(e);
+    }
+
+    /**
+     * Returns the exception for a temporary error. The statement's outcome is unknown, unless the database reports a
+     * rollback.
+     */
+    StoreUnavailableException unavailable(SQLException e) {
+        if (SqlStates.isRolledBack(e) || isTransactionAborted(e)) {
+            return new StoreUnavailableException(
+                    describe("rolled the transaction back", e)
+                            + ". Nothing was changed, and the operation can be retried.",
+                    e);
+        }
+        return new StoreUnavailableException(
+                describe("is unavailable", e)
+                        + ". The operation may or may not have taken effect. Check that the database is running, "
+                        + "that it accepts writes and new connections, and that ha.task-store.statement-timeout ("
+                        + Durations.format(settings.statementTimeout()) + ") is long enough.",
+                e);
+    }
+
+    private String describe(String event, SQLException e) {
+        return "The database of durable tasks (data source " + settings.dataSourceName() + ") " + event + ": "
+                + StringUtils.trimTrailingCharacter(SqlStates.describe(e), '.');
+    }
+
+    /** Returns whether the server or the driver of MySQL or MariaDB rejected a statement as too large. */
+    private static boolean isTooLarge(SQLException e) {
+        for (Throwable cause : e) {
+            if (PACKET_EXCEPTIONS.contains(cause.getClass().getName())) {
+                return true;
+            }
+        }
+        return e.getErrorCode() == ER_NET_PACKET_TOO_LARGE;
+    }
+
+    /**
+     * Returns whether PostgreSQL had already aborted the transaction after an earlier statement, possibly one of the
+     * application.
+     */
+    private static boolean isTransactionAborted(SQLException e) {
+        return "25P02".equals(e.getSQLState());
+    }
+}

@@ -1,0 +1,240 @@
+package org.hatask.internal.jdbc.rows;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.model.BatchMember;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskAttempt;
+import org.hatask.internal.durable.model.TaskFlow;
+import org.hatask.internal.durable.model.TaskJson;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.SqlTimes;
+import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
+
+/**
+ * Runs task queries, and collects their rows as readable tasks or as corrupt rows. One corrupt row thus does not fail a
+ * whole query. The caller passes the corrupt rows to {@code CorruptRowQuarantine}, which <em>quarantines</em> them: it
+ * marks their state so that the store ignores them. An instance is used by one thread.
+ */
+public final class TaskRows {
+
+    /** The state of a quarantined row. */
+    public static final String QUARANTINED = "QUARANTINED";
+
+    /** The attempts of a task that has not been started. */
+    static final String NO_ATTEMPTS = "[]";
+
+    /**
+     * No real claim number or version is this high. A row with a higher one is quarantined before the number can overflow.
+     */
+    public static final long MAX_COUNTER = Long.MAX_VALUE / 2;
+
+    private static final String FIND = """
+            -- No index matches CONCAT, so the database looks up the ids instead of scanning all rows of the cluster.
+            SELECT {columns}, worker_id, running_attempt FROM {tasks} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            UNION ALL
+            SELECT {columns}, NULL, NULL FROM {history} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            """;
+
+    private static final String FIND_SUMMARIES = FIND.replace("{columns}", "{summaryColumns}");
+
+    private final SqlSession session;
+    private final EncryptedColumns encryptedColumns;
+    private final List<TaskRecord> tasks = new ArrayList<>();
+    private final List<CorruptRow> corrupt = new ArrayList<>();
+
+    /** A row that cannot be read and is not yet quarantined. */
+    public record CorruptRow(String id, long claimNo, String task, String state, String reason) {
+
+        public static CorruptRow of(ResultSet row, String reason) throws SQLException {
+            return new CorruptRow(
+                    row.getString("id"),
+                    row.getLong("claim_no"),
+                    row.getString("task"),
+                    row.getString("state"),
+                    reason);
+        }
+    }
+
+    public TaskRows(SqlSession session, EncryptedColumns encrypted) {
+        this.session = session;
+        this.encryptedColumns = encrypted;
+    }
+
+    /** Adds the rows of a statement that returns {@code {columns}, worker_id, running_attempt}. */
+    public TaskRows select(String sql, Map<String, ?> parameters) throws SQLException {
+        session.query(sql, parameters, row -> add(row, true));
+        return this;
+    }
+
+    /** Adds the rows of a query that selects {@code {summaryColumns}, worker_id, running_attempt}. */
+    public TaskRows selectSummaries(String sql, Map<String, ?> parameters) throws SQLException {
+        int corruptBefore = corrupt.size();
+        session.query(sql, parameters, row -> add(row, false));
+        // A summary selects only the start of long columns, so an intact row can look corrupt. Such rows are
+        // removed from the corrupt rows (through the sublist view) and read again in full.
+        List<CorruptRow> possiblyCorrupt = corrupt.subList(corruptBefore, corrupt.size());
+        List<String> ids = possiblyCorrupt.stream().map(CorruptRow::id).toList();
+        possiblyCorrupt.clear();
+        for (String id : ids) {
+            find(List.of(id), true);
+        }
+        return map(TaskRecord::summary);
+    }
+
+    /**
+     * Adds the tasks with these ids, from the task table or the history table. Reads only {@linkplain
+     * TaskRecord#summary summaries} unless {@code withPayloads} is true.
+     */
+    public TaskRows find(Collection<String> ids, boolean withPayloads) throws SQLException {
+        for (List<String> batch : SqlSession.partition(ids.stream().distinct().toList())) {
+            if (withPayloads) {
+                select(FIND, Map.of("ids", batch));
+            } else {
+                selectSummaries(FIND_SUMMARIES, Map.of("ids", batch));
+            }
+        }
+        // An id can be in both tables if a row was restored from a backup or forged. The first row is kept.
+        Set<String> seen = new HashSet<>();
+        tasks.removeIf(task -> !seen.add(task.id()));
+        return this;
+    }
+
+    /** Replaces each collected task in place, and returns this object. */
+    public TaskRows map(UnaryOperator<TaskRecord> change) {
+        tasks.replaceAll(change);
+        return this;
+    }
+
+    public List<TaskRecord> tasks() {
+        return tasks;
+    }
+
+    public List<CorruptRow> corrupt() {
+        return corrupt;
+    }
+
+    /**
+     * Adds the row to the tasks or to the corrupt rows. Returns false if the row is skipped; callers ignore the result.
+     */
+    private boolean add(ResultSet row, boolean withPayloads) throws SQLException {
+        // A row whose encryption key this node lacks is skipped, but is not corrupt. EncryptionKeyScan counts such
+        // rows.
+        if (row.getString("state").equals(QUARANTINED)
+                || !encryptedColumns.accepts(row.getString(EncryptedColumns.KEY_ID))) {
+            return false;
+        }
+        try {
+            return tasks.add(read(row, withPayloads));
+        } catch (IllegalArgumentException e) {
+            return corrupt.add(CorruptRow.of(row, String.valueOf(e.getMessage())));
+        }
+    }
+
+    private TaskRecord read(ResultSet row, boolean withPayloads) throws SQLException {
+        long claimNo = row.getLong("claim_no");
+        if (claimNo < 0 || claimNo > MAX_COUNTER) {
+            throw new IllegalArgumentException("its claim number is out of range");
+        }
+        TaskState state = TaskState.valueOf(row.getString("state"));
+        // Only a success writes a result, also for a void method. So the encrypted result proves the state.
+        if (row.getString(EncryptedColumns.KEY_ID) != null
+                && (state == TaskState.SUCCEEDED) != (row.getString("result") != null)) {
+            throw new IllegalArgumentException("its result does not match its state");
+        }
+        String boundTo = encryptedColumns.hasKeys() ? Column.boundTo(row) : "";
+        List<TaskAttempt> attempts = attempts(Objects.requireNonNull(open(row, boundTo, "attempts", withPayloads)));
+        TaskAttempt running = runningAttempt(row);
+        String worker = row.getString("worker_id");
+        String failure = open(row, boundTo, "failure", withPayloads);
+        return new TaskRecord(
+                row.getString("id"),
+                row.getString("task"),
+                Objects.requireNonNullElse(open(row, boundTo, "arguments", withPayloads), ""),
+                state,
+                SqlTimes.require(row, "submitted_at"),
+                row.getString("submitted_by"),
+                row.getString("idempotency_key"),
+                SqlTimes.require(row, "due_at"),
+                SqlTimes.read(row, "expires_at"),
+                row.getInt("max_attempts"),
+                row.getInt("attempts_before"),
+                row.getInt("failures"),
+                row.getInt("node_deaths"),
+                claimNo,
+                worker == null || running == null ? null : new Lease(worker, running.nodeId()),
+                row.getBoolean("cancel_requested"),
+                running == null || state != TaskState.RUNNING ? attempts : running.appendTo(attempts),
+                open(row, boundTo, "progress", withPayloads),
+                open(row, boundTo, "result", withPayloads),
+                failure == null ? null : require(TaskJson.readFailure(failure), "its failure"),
+                SqlTimes.read(row, "ended_at"),
+                SqlTimes.read(row, "failed_at"),
+                schedule(row),
+                batch(row),
+                new TaskFlow(
+                        open(row, boundTo, "task_key", withPayloads),
+                        row.getInt("priority"),
+                        row.getBoolean("ordered"),
+                        row.getString("predecessor")),
+                row.getString("on_failure"),
+                row.getString("failure_of"),
+                unreadableOn(row));
+    }
+
+    public static Set<String> unreadableOn(ResultSet row) throws SQLException {
+        return StringUtils.commaDelimitedListToSet(row.getString("unreadable_on"));
+    }
+
+    private @Nullable String open(ResultSet row, String boundTo, String column, boolean whole) throws SQLException {
+        return whole ? encryptedColumns.open(boundTo, column, row) : encryptedColumns.openSummary(boundTo, column, row);
+    }
+
+    private static List<TaskAttempt> attempts(String json) {
+        return json.equals(NO_ATTEMPTS) ? List.of() : require(TaskJson.readAttempts(json), "its attempts");
+    }
+
+    private static <T> T require(Optional<T> value, String description) {
+        return value.orElseThrow(() -> new IllegalArgumentException(description + " cannot be read"));
+    }
+
+    static @Nullable ScheduledRun schedule(ResultSet row) throws SQLException {
+        String id = row.getString("schedule_id");
+        return id == null
+                ? null
+                : new ScheduledRun(
+                        id, require(Optional.ofNullable(SqlTimes.read(row, "scheduled_for")), "its scheduled time"));
+    }
+
+    /** Reads the attempt that the claim has written. The column is not encrypted, so it must not supply a message. */
+    private static @Nullable TaskAttempt runningAttempt(ResultSet row) throws SQLException {
+        String json = row.getString("running_attempt");
+        return json == null
+                ? null
+                : require(
+                        attempts(json).stream()
+                                .findFirst()
+                                .filter(attempt -> attempt.end() == null && attempt.error() == null),
+                        "its running attempt");
+    }
+
+    static @Nullable BatchMember batch(ResultSet row) throws SQLException {
+        String id = row.getString("batch_id");
+        return id == null
+                ? null
+                : new BatchMember(id, row.getObject("batch_index", Integer.class), row.getBoolean("provisional"));
+    }
+}
