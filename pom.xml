@@ -391,8 +391,8 @@
       <id>sample</id>
       <modules>
         <module>sample-app</module>
-        <module>verification/test-support</module>
-        <module>verification/sample-cluster</module>
+        <module>verification/support</module>
+        <module>verification/faults/sample-cluster</module>
       </modules>
     </profile>
     <!-- Runs only the tests marked with @Proof: mvn verify -Pproof -->
@@ -470,10 +470,7 @@
       </build>
     </profile>
     <profile>
-      <!--
-        The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with:
-        mvn spotless:apply -pl '!:ha-bom,!:user-app-3.5,!:user-app-4.0,!:user-app-4.1,!:user-app-4.2,!:database-only-3.5,!:database-only-4.2,!:kotlin-app-3.5,!:kotlin-app-4.2'
-      -->
+      <!-- The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with: mvn spotless:apply -->
       <id>format</id>
       <activation>
         <jdk>[17,18)</jdk>
@@ -489,6 +486,13 @@
             <version>2.46.1</version>
             <configuration>
               <java>
+                <includes>
+                  <include>src/*/java/**/*.java</include>
+                  <!-- A parent formats the modules of the profile "compatibility", which is usually inactive. -->
+                  <include>boot3/src/*/java/**/*.java</include>
+                  <include>compatibility/boot-versions/src/**/*.java</include>
+                  <include>compatibility/web-servers/src/**/*.java</include>
+                </includes>
                 <palantirJavaFormat>
                   <version>${palantir-java-format.version}</version>
                 </palantirJavaFormat>
@@ -496,6 +500,11 @@
                 <toggleOffOn/>
               </java>
               <pom>
+                <includes>
+                  <include>pom.xml</include>
+                  <include>boot3/pom.xml</include>
+                  <include>compatibility/*/pom.xml</include>
+                </includes>
                 <sortPom>
                   <expandEmptyElements>false</expandEmptyElements>
                   <sortModules>false</sortModules>

@@ -91,7 +91,7 @@
           </archive>
         </configuration>
         <executions>
-          <!-- verification/sample-cluster compiles against these classes. It cannot use those inside the executable jar. -->
+          <!-- verification/faults/sample-cluster compiles against these classes. It cannot use those inside the executable jar. -->
           <execution>
             <id>classes</id>
             <goals>

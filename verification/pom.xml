@@ -14,28 +14,45 @@
   <description>Test support, integration and compatibility tests, the fault campaign and benchmarks. Never published</description>
 
   <modules>
-    <module>test-support</module>
-    <module>simulator</module>
+    <module>support</module>
+    <module>faults/simulator</module>
     <module>project-checks</module>
     <module>integration</module>
-    <module>annotations</module>
-    <module>sample-cluster</module>
-    <module>campaign</module>
+    <module>compatibility/annotations</module>
+    <module>faults/sample-cluster</module>
+    <module>faults/campaign</module>
     <module>benchmarks</module>
-    <module>user-app/3.5</module>
-    <module>user-app/4.0</module>
-    <module>user-app/4.1</module>
-    <module>user-app/4.2</module>
-    <module>user-app/database-only/3.5</module>
-    <module>user-app/database-only/4.2</module>
-    <module>user-app/kotlin/3.5</module>
-    <module>user-app/kotlin/4.2</module>
-    <module>boot-versions</module>
-    <module>web-servers-boot4</module>
-    <module>web-servers</module>
   </modules>
 
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
+
+  <profiles>
+    <!-- Adds the other versions of Spring Boot, the user applications and the web servers: mvn verify -Pcompatibility -->
+    <profile>
+      <id>compatibility</id>
+      <activation>
+        <property>
+          <name>env.COMPATIBILITY_TESTS</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <modules>
+        <module>integration/boot3</module>
+        <module>compatibility/annotations/boot3</module>
+        <module>compatibility/user-app/3.5</module>
+        <module>compatibility/user-app/4.0</module>
+        <module>compatibility/user-app/4.1</module>
+        <module>compatibility/user-app/4.2</module>
+        <module>compatibility/user-app/database-only/3.5</module>
+        <module>compatibility/user-app/database-only/4.2</module>
+        <module>compatibility/user-app/kotlin/3.5</module>
+        <module>compatibility/user-app/kotlin/4.2</module>
+        <module>compatibility/boot-versions</module>
+        <module>compatibility/web-servers-boot4</module>
+        <module>compatibility/web-servers</module>
+      </modules>
+    </profile>
+  </profiles>
 </project>

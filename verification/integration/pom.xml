@@ -15,7 +15,7 @@
 
   <modules>
     <module>boot4</module>
-    <module>boot3</module>
+    <!-- The profile "compatibility" adds boot3. -->
   </modules>
 
   <dependencies>

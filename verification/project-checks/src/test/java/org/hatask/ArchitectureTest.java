@@ -29,7 +29,9 @@ class ArchitectureTest {
 
         @Override
         public boolean includes(Location location) {
-            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location) && !location.contains("/test-support/");
+            return Predefined.DO_NOT_INCLUDE_TESTS.includes(location)
+                    && !location.contains("/test-support/")
+                    && !location.contains("/verification/support/");
         }
     }
 

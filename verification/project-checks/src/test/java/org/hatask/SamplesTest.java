@@ -315,7 +315,7 @@ class SamplesTest {
         }
         String module = ROOT.relativize(script.getParent()).toString();
         // The script of the sample starts a tool that is not part of the application.
-        String sources = sources(module.replace("sample-app", "verification/sample-cluster") + "/src/main/java");
+        String sources = sources(module.replace("sample-app", "verification/faults/sample-cluster") + "/src/main/java");
         for (String word : List.of(words).subList(1, words.length)) {
             for (String name : word.replaceFirst("^--", "").split("[=,]")) {
                 Pattern constant =

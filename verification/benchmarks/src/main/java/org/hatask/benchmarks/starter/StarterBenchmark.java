@@ -45,8 +45,8 @@ public final class StarterBenchmark {
                     + "|micrometer|HdrHistogram|LatencyUtils|HikariCP|postgresql");
 
     /** Matches the start of the names of the libraries that the starter adds. */
-    private static final Pattern STARTER_LIBRARIES = Pattern.compile(
-            "ha-(?!zookeeper|benchmarks|test-support)|jspecify|resilience4j|reactor-core|reactive-streams"
+    private static final Pattern STARTER_LIBRARIES =
+            Pattern.compile("ha-(?!zookeeper|benchmarks|support)|jspecify|resilience4j|reactor-core|reactive-streams"
                     + "|spring-cloud-(commons|context|loadbalancer)");
 
     private final Rounds rounds = new Rounds();

@@ -1,0 +1,63 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+
+  <parent>
+    <groupId>org.hatask</groupId>
+    <artifactId>ha-verification</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../..</relativePath>
+  </parent>
+
+  <artifactId>sample-cluster</artifactId>
+  <name>HA Task: sample cluster</name>
+  <description>The tool behind sample-app/cluster, and the tests that kill and pause real processes</description>
+
+  <dependencies>
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>sample-app</artifactId>
+      <version>${project.version}</version>
+      <classifier>classes</classifier>
+    </dependency>
+    <!-- The tool runs with the libraries in sample-app.jar, so it can use only those classes of test-support that need no others. -->
+    <dependency>
+      <groupId>org.hatask</groupId>
+      <artifactId>test-support</artifactId>
+    </dependency>
+
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-starter-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
+  <build>
+    <finalName>sample-cluster</finalName>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-failsafe-plugin</artifactId>
+        <configuration>
+          <!-- These tests print figures that are worth reading. -->
+          <redirectTestOutputToFile>false</redirectTestOutputToFile>
+          <!-- Makes the same classes run side by side on every machine. -->
+          <runOrder>alphabetical</runOrder>
+          <systemPropertyVariables>
+            <sample.jar>${project.basedir}/../../../sample-app/target/sample-app.jar</sample.jar>
+            <!-- A cluster is idle half of the time, so two classes run at once. -->
+            <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
+            <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
+            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,106 @@
+package org.hatask.support;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Reads the project's documentation pages and their code samples. */
+public final class Documentation {
+
+    public static final Path ROOT = root();
+
+    private static final Pattern FENCE = Pattern.compile("^( *)```(\\w*)$");
+
+    /**
+     * A fenced code block.
+     *
+     * @param line the line number of the opening fence
+     */
+    public record Sample(Path page, int line, String language, String text) {
+
+        /** Returns the location of a line of the sample as {@code file:line}. */
+        public String at(long lineOfSample) {
+            return ROOT.relativize(page) + ":" + (line + lineOfSample);
+        }
+
+        @Override
+        public String toString() {
+            return at(0);
+        }
+    }
+
+    private Documentation() {}
+
+    public static List<Path> pages() throws IOException {
+        List<Path> pages = new ArrayList<>(Stream.of("README.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md")
+                .map(ROOT::resolve)
+                .toList());
+        try (Stream<Path> files = Files.walk(ROOT.resolve("docs"))) {
+            files.filter(file -> file.toString().endsWith(".md")).sorted().forEach(pages::add);
+        }
+        return pages;
+    }
+
+    public static List<Sample> samples(String... languages) throws IOException {
+        List<Sample> samples = new ArrayList<>();
+        for (Path page : pages()) {
+            samplesOf(page).stream()
+                    .filter(sample -> List.of(languages).contains(sample.language()))
+                    .forEach(samples::add);
+        }
+        return samples;
+    }
+
+    private static List<Sample> samplesOf(Path page) throws IOException {
+        List<Sample> samples = new ArrayList<>();
+        List<String> lines = Files.readAllLines(page);
+        for (int i = 0; i < lines.size(); i++) {
+            Matcher fence = FENCE.matcher(lines.get(i));
+            if (!fence.matches()) {
+                continue;
+            }
+            int first = i + 1;
+            String end = fence.group(1) + "```";
+            StringBuilder text = new StringBuilder();
+            for (i = first; !lines.get(i).equals(end); i++) {
+                text.append(lines.get(i)).append('\n');
+            }
+            samples.add(new Sample(page, first, fence.group(2), text.toString()));
+        }
+        return samples;
+    }
+
+    /** Returns the simple names of all classes in test source folders, and of the published conformance tests. */
+    public static Set<String> tests() throws IOException {
+        Set<String> tests = new TreeSet<>();
+        try (Stream<Path> modules = Files.walk(ROOT, 4)) {
+            for (Path module : modules.toList()) {
+                Path sources = module.resolve("src/test");
+                if (Files.isDirectory(sources)) {
+                    try (Stream<Path> files = Files.walk(sources)) {
+                        files.map(file -> file.getFileName().toString())
+                                .filter(name -> name.endsWith(".java") || name.endsWith(".kt"))
+                                .forEach(name -> tests.add(name.substring(0, name.lastIndexOf('.'))));
+                    }
+                }
+            }
+        }
+        return tests;
+    }
+
+    /** Tests run in the directory of their module, and modules are at different depths. */
+    private static Path root() {
+        Path directory = Path.of("").toAbsolutePath();
+        while (!Files.isDirectory(directory.resolve(".ci"))) {
+            directory = directory.getParent();
+        }
+        return directory;
+    }
+}
