@@ -29,7 +29,7 @@ final class ServletLinks extends FilterRegistrationBean<LinkServer> implements L
 
     private final WebApplicationContext context;
 
-    /** The path between the context path and {@link LinkServer#PATH}; empty or with a leading slash. */
+    /** The path between the context path and {@link Handshake#PATH}; empty or with a leading slash. */
     private final String prefix;
 
     private final boolean needsServlet;
