@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
 import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.intercept.HaTaskInterceptor;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskInvoker;
+import org.hatask.internal.intercept.HaTaskInterceptor;
 import org.hatask.internal.link.LinkTransport;
 import org.junit.jupiter.api.Test;
 
@@ -20,7 +20,12 @@ class StackTraceCodecTest {
 
     @Test
     void namesThePackagesBetweenTheCallerAndTheCodec() {
-        assertThat(Stream.of(StateFormat.class, TaskCodec.class, Dispatcher.class, HaTaskInterceptor.class, LinkTransport.class)
+        assertThat(Stream.of(
+                                StateFormat.class,
+                                TaskCodec.class,
+                                Dispatcher.class,
+                                HaTaskInterceptor.class,
+                                LinkTransport.class)
                         .map(type -> type.getPackageName() + "."))
                 .containsExactlyInAnyOrderElementsOf(StackTraceCodec.ENGINE_PACKAGES);
     }

@@ -94,7 +94,7 @@ class TaskSignalsTest {
     @Test
     void aSignalSkipsNodesThatCannotExecuteTheTaskOrCannotBeReached() {
         nodes.set(1, nodes.get(1).withState(NodeState.DRAINING));
-        nodes.set(2, nodes.get(2).withTasks(Map.of(TASK.name(), 0)));
+        nodes.set(2, nodes.get(2).withTasks(Map.of("another.task", 0)));
         nodes.set(3, aNode("n3", "i003").acceptsTasks(false).build());
         cluster.setMembers(nodes, OperatorCommands.NONE);
         when(links.canSignal(nodes.get(4))).thenReturn(false);

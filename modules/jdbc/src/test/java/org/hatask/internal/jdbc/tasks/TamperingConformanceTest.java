@@ -32,6 +32,8 @@ abstract class TamperingConformanceTest {
     /** The columns that a writer can change, as the security documentation states. None of them selects code or reports success. */
     private static final List<String> UNPROTECTED = List.of(
             "due_at",
+            "unreadable_on",
+            "unreadable_group",
             "priority",
             "key_hash",
             "place",
