@@ -73,8 +73,8 @@ public class HaEndpointAutoConfiguration {
             }
             return hasExactGuard(context)
                     && (EndpointExposure.of(environment) == EndpointExposure.FULL
-                            || context.containsBean("haOverviewExtension")
-                                    && HaOverviewExtension.isOverview(operation));
+                            || (context.containsBean("haOverviewExtension")
+                                    && HaOverviewExtension.isOverview(operation)));
         };
     }
 

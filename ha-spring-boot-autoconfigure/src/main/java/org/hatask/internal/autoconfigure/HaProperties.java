@@ -282,7 +282,7 @@ public record HaProperties(
                     host,
                     "a host name of letters, digits, hyphens and dots, or an address, without a port (see ha.node.port). "
                             + "Instead of a name with an underscore, use a network alias or the IP address");
-            require(port == null || port >= 1 && port <= 65535, "ha.node.port", port, "between 1 and 65535");
+            require(port == null || (port >= 1 && port <= 65535), "ha.node.port", port, "between 1 and 65535");
             scheme = isBlank(scheme) ? null : String.valueOf(scheme).toLowerCase(Locale.ROOT);
             require(scheme == null || scheme.matches("https?"), "ha.node.scheme", scheme, "http or https");
         }
@@ -685,7 +685,7 @@ public record HaProperties(
                     lease,
                     "at least 1s and less than a day");
             require(
-                    concurrency == null || concurrency >= 1 && concurrency <= 10_000,
+                    concurrency == null || (concurrency >= 1 && concurrency <= 10_000),
                     "ha.durable.concurrency",
                     concurrency,
                     "between 1 and 10000");

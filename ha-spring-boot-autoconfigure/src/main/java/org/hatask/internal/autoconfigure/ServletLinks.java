@@ -42,7 +42,7 @@ final class ServletLinks extends FilterRegistrationBean<LinkServer> implements L
                 // Prefer the application's main servlet to a tool, such as a database console.
                 .sorted(Comparator.comparing(servlet -> !"dispatcherServlet".equals(servlet.getServletName())))
                 .flatMap(servlet -> servlet.getUrlMappings().stream())
-                .filter(mapping -> mapping.equals("/") || mapping.startsWith("/") && mapping.endsWith("/*"))
+                .filter(mapping -> mapping.equals("/") || (mapping.startsWith("/") && mapping.endsWith("/*")))
                 .map(mapping -> mapping.substring(0, mapping.lastIndexOf('/')))
                 .toList();
         this.needsServlet = prefixes.isEmpty();

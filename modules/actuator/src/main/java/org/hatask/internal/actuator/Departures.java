@@ -90,7 +90,7 @@ final class Departures {
                 && !Objects.equals(arrival.node().version(), departed.version());
         return isNextVersion
                 || startedLater.compareTo(SAME_DEPLOYMENT) > 0
-                || unreachableSince != null && arrival.at().isAfter(unreachableSince);
+                || (unreachableSince != null && arrival.at().isAfter(unreachableSince));
     }
 
     /** Removes the node's departure, and returns whether there was one. */

@@ -50,7 +50,7 @@ record FilterParameters(
     /** @param defaultStates the states to select if the request names none */
     TaskFilter toFilter(Set<TaskState> defaultStates, @Nullable Instant defaultAsOf) {
         // An empty value is a mistake of the client, and must not select all tasks.
-        if (task != null && task.isBlank() || error != null && error.isBlank()) {
+        if ((task != null && task.isBlank()) || (error != null && error.isBlank())) {
             throw invalid("'task' and 'error' must not be empty. Leave a parameter out to select all tasks.");
         }
         if (key != null && (key.isEmpty() || key.length() > TaskQuery.MAX_KEY)) {

@@ -332,7 +332,7 @@ public final class HaReporter {
         if (task.isStored() && commitsWithStore.test(task)) {
             return task.async() ? HaReport.Promise.EXACTLY_ONCE_IF_COMPLETE : HaReport.Promise.EXACTLY_ONCE;
         }
-        boolean repeats = task.retry().maxAttempts() > 1 || task.isStored() && task.onNodeLoss() == NodeLoss.RERUN;
+        boolean repeats = task.retry().maxAttempts() > 1 || (task.isStored() && task.onNodeLoss() == NodeLoss.RERUN);
         return repeats ? HaReport.Promise.AT_LEAST_ONCE : HaReport.Promise.AT_MOST_ONCE;
     }
 

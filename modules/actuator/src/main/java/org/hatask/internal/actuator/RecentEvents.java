@@ -164,7 +164,7 @@ public final class RecentEvents implements ClusterListener {
             return HaReport.Departure.IN_ORDER;
         }
         Master last = before.master() != null ? before.master() : before.formerMaster();
-        boolean wasMaster = last != null && last.is(node)
+        boolean wasMaster = (last != null && last.is(node))
                 || before.assignment().leaders().stream().anyMatch(leader -> leader.is(node));
         return wasMaster || unreachableSince.containsKey(node.incarnation())
                 ? HaReport.Departure.VANISHED

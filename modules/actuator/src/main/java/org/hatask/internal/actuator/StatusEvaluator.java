@@ -441,7 +441,8 @@ final class StatusEvaluator {
 
     private boolean claimsTasks(HaReport.MemberInfo node, Role role) {
         if (role == Role.MASTER) {
-            return input.masterless() == null && isMaster(node) || !node.leads().isEmpty();
+            return (input.masterless() == null && isMaster(node))
+                    || !node.leads().isEmpty();
         }
         return node.acceptsTasks() && node.state().equals("UP") && (role != Role.WORKER || !isMaster(node));
     }

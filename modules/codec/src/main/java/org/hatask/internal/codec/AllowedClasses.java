@@ -298,7 +298,7 @@ final class AllowedClasses {
 
     private static boolean isLibraryValue(String name) {
         int nested = name.indexOf('$');
-        return LIBRARY_VALUES.contains(name) || nested > 0 && LIBRARY_VALUES.contains(name.substring(0, nested));
+        return LIBRARY_VALUES.contains(name) || (nested > 0 && LIBRARY_VALUES.contains(name.substring(0, nested)));
     }
 
     private static Class<?> innermostElementType(Class<?> type) {

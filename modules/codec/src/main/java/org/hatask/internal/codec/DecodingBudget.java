@@ -108,7 +108,7 @@ final class DecodingBudget {
     static boolean hashesOrComparesKeys(Object container) {
         return container instanceof Set
                 || container instanceof PriorityQueue
-                || container instanceof Map && !(container instanceof IdentityHashMap);
+                || (container instanceof Map && !(container instanceof IdentityHashMap));
     }
 
     /** Charges the keys of one container. */

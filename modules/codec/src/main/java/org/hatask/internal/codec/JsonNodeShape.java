@@ -130,7 +130,7 @@ final class JsonNodeShape extends Shape {
                 || value instanceof String
                 || value instanceof Boolean
                 || value instanceof byte[]
-                || value instanceof Number && JdkTypes.isJdkClass(value.getClass());
+                || (value instanceof Number && JdkTypes.isJdkClass(value.getClass()));
     }
 
     private Object call(Method method, @Nullable Object... arguments) throws ValueCodecException {

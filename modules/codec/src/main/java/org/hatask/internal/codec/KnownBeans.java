@@ -111,7 +111,7 @@ public final class KnownBeans implements ApplicationBeans, BeanPostProcessor, Pr
     private static boolean isSharedConstant(Object bean) {
         String name = bean.getClass().getName();
         return (name.startsWith("java.util.ImmutableCollections$") || name.startsWith("java.util.Collections$Empty"))
-                && (bean instanceof Collection<?> items && items.isEmpty()
-                        || bean instanceof Map<?, ?> entries && entries.isEmpty());
+                && ((bean instanceof Collection<?> items && items.isEmpty())
+                        || (bean instanceof Map<?, ?> entries && entries.isEmpty()));
     }
 }

@@ -22,7 +22,7 @@ final class NamedBytes extends ByteArrayResource {
 
     /** Returns whether instances of the class are serialized as their bytes and their file name. */
     static boolean replaces(Class<?> type) {
-        return type == NamedBytes.class || type.isAnonymousClass() && type.getSuperclass() == ByteArrayResource.class;
+        return type == NamedBytes.class || (type.isAnonymousClass() && type.getSuperclass() == ByteArrayResource.class);
     }
 
     @Override

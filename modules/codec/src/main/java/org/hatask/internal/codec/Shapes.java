@@ -64,7 +64,7 @@ final class Shapes {
         Class<?> implementation =
                 JdkTypes.isJdkClass(declared) ? JdkContainers.defaultImplementation(declared) : declared;
         boolean needsTypeName = implementation == Object.class
-                || Modifier.isAbstract(implementation.getModifiers()) && !hasShapeEvenIfAbstract(implementation);
+                || (Modifier.isAbstract(implementation.getModifiers()) && !hasShapeEvenIfAbstract(implementation));
         return needsTypeName ? null : position.shape(implementation);
     }
 
@@ -148,7 +148,7 @@ final class Shapes {
         boolean hasTransientField = false;
         for (Class<?> each = type; each != null && !JdkTypes.isJdkClass(each); each = each.getSuperclass()) {
             hasSerializationMethod |= ThrowableAccess.declares(each, "writeReplace")
-                    || isContainer && ThrowableAccess.declares(each, "writeObject");
+                    || (isContainer && ThrowableAccess.declares(each, "writeObject"));
             hasTransientField |= Arrays.stream(each.getDeclaredFields())
                     .map(Field::getModifiers)
                     .anyMatch(modifiers -> Modifier.isTransient(modifiers) && !Modifier.isStatic(modifiers));

@@ -218,7 +218,7 @@ final class StateWriter {
         }
         Shape expected = position.expectedShape();
         boolean isTypeImplied =
-                shape == expected && !shape.needsTypeName() || expected == null && shape.isNativeJson(value);
+                (shape == expected && !shape.needsTypeName()) || (expected == null && shape.isNativeJson(value));
         if (!isTypeImplied || !shape.isAlwaysAllowed()) {
             require(position, shape.type());
         }

@@ -22,6 +22,6 @@ final class WeakIdentity extends WeakReference<Object> {
     @Override
     public boolean equals(@Nullable Object other) {
         Object object = get();
-        return other == this || object != null && other instanceof WeakIdentity that && that.refersTo(object);
+        return other == this || (object != null && other instanceof WeakIdentity that && that.refersTo(object));
     }
 }

@@ -36,7 +36,7 @@ public record NodeComponents(Map<String, String> groups, Set<String> failedGroup
     public boolean yieldsTo(NodeComponents other, String group) {
         Set<String> own = namesIn(group);
         Set<String> others = other.namesIn(group);
-        return !other.hasFailed(group) && (hasFailed(group) || others.size() > own.size() && others.containsAll(own));
+        return !other.hasFailed(group) && (hasFailed(group) || (others.size() > own.size() && others.containsAll(own)));
     }
 
     private Set<String> namesIn(String group) {

@@ -106,12 +106,12 @@ public final class MissingLinks {
     private static boolean mayGetNodeSoon(ClusterView view, TaskDefinition task, Partition partition, boolean elected) {
         Node self = view.self();
         if (!view.isJoined()) {
-            return self.mayBecomeMaster() || self.canReceiveTasks() && task.role() != Role.MASTER;
+            return self.mayBecomeMaster() || (self.canReceiveTasks() && task.role() != Role.MASTER);
         }
         // A master without links hands over to a node that accepts links.
         return task.role() == Role.MASTER
                 && self.links() != NodeLinks.NONE
-                && (!partition.isCluster() || elected && !isMasterAppointed(view))
+                && (!partition.isCluster() || (elected && !isMasterAppointed(view)))
                 && view.members().stream().anyMatch(node -> node.acceptsLinks() && node.mayBecomeMaster());
     }
 

@@ -82,7 +82,7 @@ public final class RoleRouter {
      */
     public static List<Node> lastResort(ClusterView view, TaskDefinition task, boolean nested) {
         List<Node> draining = compatible(view.members(), task).stream()
-                .filter(node -> node.state() == NodeState.DRAINING || nested && node.state() == NodeState.DRAINED)
+                .filter(node -> node.state() == NodeState.DRAINING || (nested && node.state() == NodeState.DRAINED))
                 .filter(node -> node.acceptsTasks() && hasRole(view, node, task.role(), Partition.CLUSTER))
                 .filter(node ->
                         view.self().canCall(node) && task.labelsMissingOn(node).isEmpty())

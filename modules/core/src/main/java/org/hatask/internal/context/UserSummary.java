@@ -67,7 +67,7 @@ record UserSummary(Login login, String name, List<String> authorities) {
         return principal == null
                 || principal instanceof UserDetails
                 || principal instanceof AuthenticatedPrincipal
-                || (principal instanceof Authentication nested && nested != user
+                || ((principal instanceof Authentication nested && nested != user)
                         ? declaresName(nested)
                         : principal instanceof Principal)
                 || ClassUtils.isSimpleValueType(principal.getClass())

@@ -94,7 +94,7 @@ public record BalanceSettings(Balance strategy, int keyParameter) {
         return KEY_TYPES.contains(type)
                 || type.isEnum()
                 || CharSequence.class.isAssignableFrom(type)
-                || TemporalAccessor.class.isAssignableFrom(type)
-                        && type.getPackageName().equals("java.time");
+                || (TemporalAccessor.class.isAssignableFrom(type)
+                        && type.getPackageName().equals("java.time"));
     }
 }

@@ -117,7 +117,7 @@ public final class Coroutines {
         Class<?> type = resultClass(task);
         if (!KotlinDetector.isInlineClass(type)
                 || type.isInstance(result)
-                || result == null && returnsNullable(task.method())) {
+                || (result == null && returnsNullable(task.method()))) {
             return result;
         }
         Method box = ClassUtils.getMethod(type, "box-impl", (Class<?>[]) null);

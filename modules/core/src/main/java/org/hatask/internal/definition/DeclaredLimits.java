@@ -76,7 +76,7 @@ record DeclaredLimits(String name, List<TaskDefinition> tasks, LimitSettings con
                 ? configured.perKey()
                 : Boolean.TRUE.equals(agreed(
                         "per-key",
-                        own -> own.perKey() || own.concurrency() > 0 || own.rate() != null ? own.perKey() : null));
+                        own -> (own.perKey() || own.concurrency() > 0 || own.rate() != null) ? own.perKey() : null));
         boolean ordered = requireNonNullElse(
                 configured.ordered(), tasks.stream().anyMatch(task -> own(task).ordered()));
         boolean hasAmount = concurrency > 0 || rate != null;

@@ -64,7 +64,7 @@ record FlowDeclaration(String where, String task) {
     void check(TaskDefinition definition) {
         FlowSettings flow = definition.flow();
         TaskLimit limit = flow.limit();
-        if (definition.isDurable() || definition.scheduled() || limit == null && flow.priority() == 0) {
+        if (definition.isDurable() || definition.scheduled() || (limit == null && flow.priority() == 0)) {
             return;
         }
 

@@ -148,7 +148,7 @@ public final class KotlinFunctions {
         }
         // An interface proxy is no alternative for a final class, because it wraps exceptions such as IOException.
         boolean isFinal = Modifier.isFinal(method.getModifiers())
-                || KotlinDetector.isKotlinType(beanClass) && Modifier.isFinal(beanClass.getModifiers());
+                || (KotlinDetector.isKotlinType(beanClass) && Modifier.isFinal(beanClass.getModifiers()));
         if (isFinal && !Modifier.isPrivate(method.getModifiers())) {
             throw new InvalidTaskException(
                     where + " is annotated with @HaTask, but the function or its class is final, which is Kotlin's"
@@ -195,7 +195,7 @@ public final class KotlinFunctions {
                 .filter(other ->
                         !other.getName().equals(method.getName()) && name(other).equals(name(method)))
                 .filter(other -> other.getParameterCount() == method.getParameterCount())
-                .anyMatch(other -> isUnresolvedBridge(other) || isUnresolvedBridge(method) && isSuspending(method));
+                .anyMatch(other -> isUnresolvedBridge(other) || (isUnresolvedBridge(method) && isSuspending(method)));
     }
 
     private static boolean isUnresolvedBridge(Method method) {

@@ -62,7 +62,7 @@ public final class DatabaseOutages {
     private static boolean isOutage(SQLException error) {
         String state = String.valueOf(error.getSQLState());
         // MariaDB's driver uses the transient type for every error whose state it does not classify.
-        return error instanceof SQLTransientConnectionException && error.getErrorCode() <= 0
+        return (error instanceof SQLTransientConnectionException && error.getErrorCode() <= 0)
                 || error instanceof SQLNonTransientConnectionException
                 || error instanceof SQLRecoverableException
                 || STATES.stream().anyMatch(state::startsWith)

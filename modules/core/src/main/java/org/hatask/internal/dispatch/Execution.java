@@ -416,11 +416,11 @@ final class Execution {
     /** Returns whether the attempt of a pinned execution has no result only because its member shuts down gracefully. */
     private boolean isLostToShutdown(Outcome outcome) {
         if (outcome instanceof Outcome.Unknown unknown) {
-            return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED || pinnedMemberStops && !unknown.timedOut();
+            return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED || (pinnedMemberStops && !unknown.timedOut());
         }
         return pinnedMemberStops
                 && (outcome instanceof Outcome.NotSent
-                        || outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.DRAINING);
+                        || (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.DRAINING));
     }
 
     /** Ends a pinned execution without an error, because the local state of a stopping member ends with its process. */
@@ -753,7 +753,7 @@ final class Execution {
      */
     private Duration queryTimeout(Node node, Outcome.Unknown unknown) {
         boolean mayRetry = isRerun(unknown)
-                || retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown));
+                || (retry.allowsAnother(attempt() - reruns) && mayRepeat(unknown, unknownError(node, unknown)));
         return mayRetry ? Duration.ZERO : QUERY_TIMEOUT;
     }
 

@@ -110,7 +110,7 @@ public final class RetryPolicy {
         // A RemoteTaskException only replaces an exception that this node cannot recreate, so the original type names
         // decide.
         return types.stream()
-                .anyMatch(type -> type.isInstance(failed.error()) && !(failed.error() instanceof RemoteTaskException)
+                .anyMatch(type -> (type.isInstance(failed.error()) && !(failed.error() instanceof RemoteTaskException))
                         || failed.typeNames().contains(type.getName()));
     }
 }

@@ -125,9 +125,9 @@ final class Drain {
             case SERVING -> waitsForEarlierWork() || mayHaveParent(call, rules.scope());
             case HOLDING ->
                 mayHaveParent(call, rules.scope())
-                        || call.details().depth() > 0
-                                && rules.hasDependentTasks().getAsBoolean()
-                        || hasNoTimeToWait(call, now) && waitsForEarlierWork();
+                        || (call.details().depth() > 0
+                                && rules.hasDependentTasks().getAsBoolean())
+                        || (hasNoTimeToWait(call, now) && waitsForEarlierWork());
             case INTERRUPTING -> mayHaveParent(call, rules.scope().and(parent -> !parent.isCancelled()));
             case CLOSED -> false;
         };

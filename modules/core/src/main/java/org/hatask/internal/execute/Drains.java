@@ -109,8 +109,8 @@ public final class Drains {
         Predicate<RunningAttempt> scope = runningAttempt -> !runningAttempt.isForMaster()
                 && (runningAttempt.isDurable()
                         || initialAttempts.contains(runningAttempt)
-                        || runningAttempt.details().task().role() != Role.ALL
-                                && !runningAttempt.details().callerNode().equals(nodeId));
+                        || (runningAttempt.details().task().role() != Role.ALL
+                                && !runningAttempt.details().callerNode().equals(nodeId)));
         Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
                 scope,
@@ -301,13 +301,13 @@ public final class Drains {
         Drain drain = handOver.drain();
         if (!isStoredTask) {
             // Without a successor, a refused call could only fail.
-            return drain.admits(runningAttempt, now) || drain.isOpen() && isNeededAsLastMaster(attempt.partition());
+            return drain.admits(runningAttempt, now) || (drain.isOpen() && isNeededAsLastMaster(attempt.partition()));
         }
         Shutdown currentShutdown = shutdown;
         boolean hasSuccessor =
                 currentShutdown == null || currentShutdown.peers().hasSuccessor();
         return isAwaited(attempt.task(), drain)
-                || Drain.isRestartable(attempt.task()) && hasSuccessor && drain.isServing();
+                || (Drain.isRestartable(attempt.task()) && hasSuccessor && drain.isServing());
     }
 
     /**
@@ -319,7 +319,7 @@ public final class Drains {
         Shutdown currentShutdown = shutdown;
         Drain drain = nodeDrain;
         // Web requests that this node still serves may have no other node for their calls.
-        if (currentShutdown == null || !isStoredTask && attempt.callerNode().equals(self.id())) {
+        if (currentShutdown == null || (!isStoredTask && attempt.callerNode().equals(self.id()))) {
             return true;
         }
         return drain != null

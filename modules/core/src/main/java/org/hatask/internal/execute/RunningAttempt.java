@@ -171,7 +171,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Starts to collect the submitted tasks, if this attempt is the parent of a batch. */
     void openChildren(Children.Factory factory) {
         // A version without `then` still continues the batch of an earlier attempt, or its children would be lost.
-        if (attempt.task().then() != null || journal != null && journal.checkpointChildren() > 0) {
+        if (attempt.task().then() != null || (journal != null && journal.checkpointChildren() > 0)) {
             children = factory.open(attempt.task(), this, journal);
         }
     }
@@ -294,7 +294,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Nullable
     StopCause stopReasonAtFinish(boolean threw) {
         StopCause reason = stopReason();
-        return reason == null && (failedMasterCheck || threw && hasLostMastership())
+        return reason == null && (failedMasterCheck || (threw && hasLostMastership()))
                 ? StopCause.MASTERSHIP_LOST
                 : reason;
     }

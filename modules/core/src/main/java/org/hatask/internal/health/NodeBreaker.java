@@ -157,7 +157,7 @@ final class NodeBreaker {
 
     /** Returns whether the node gets any calls, regardless of its share. */
     synchronized boolean isAvailable() {
-        return !isSick() || !isEjected() || breakerState == State.HALF_OPEN && probesLeft > 0;
+        return !isSick() || !isEjected() || (breakerState == State.HALF_OPEN && probesLeft > 0);
     }
 
     /** Returns whether an operator has forced the circuit breaker open. */

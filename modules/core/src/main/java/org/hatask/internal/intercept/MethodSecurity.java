@@ -124,8 +124,8 @@ public final class MethodSecurity {
         if (node instanceof Operator || node instanceof OperatorNot || node instanceof CompoundExpression) {
             return alwaysReadsUser(node.getChild(0));
         }
-        return node instanceof MethodReference method && USER_OPERATIONS.contains(method.getName())
-                || node instanceof PropertyOrFieldReference property && USER_OPERATIONS.contains(property.getName());
+        return (node instanceof MethodReference method && USER_OPERATIONS.contains(method.getName()))
+                || (node instanceof PropertyOrFieldReference property && USER_OPERATIONS.contains(property.getName()));
     }
 
     private static MergedAnnotation<?> find(String name, Method method, Class<?> type) {

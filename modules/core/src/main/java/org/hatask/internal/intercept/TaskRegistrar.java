@@ -190,7 +190,7 @@ public final class TaskRegistrar {
             return beans.containsBean(target) ? AutoProxyUtils.determineTargetClass(beans, target) : type;
         }
         // Some interface proxies do not record their target class in the bean definition.
-        boolean targetClassUnknown = type == null || Proxy.isProxyClass(type) && type.isInstance(singleton);
+        boolean targetClassUnknown = type == null || (Proxy.isProxyClass(type) && type.isInstance(singleton));
         return targetClassUnknown && singleton != null ? AopUtils.getTargetClass(singleton) : type;
     }
 

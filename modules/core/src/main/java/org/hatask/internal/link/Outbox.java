@@ -116,7 +116,7 @@ public final class Outbox {
     private OfferResult offer(
             byte[] frame, @Nullable PendingCall call, long limit, boolean directly, boolean behindLarge) {
         synchronized (smallFrames) {
-            if (closed || !acceptsCalls && call != null && !call.isOutcomeQuery()) {
+            if (closed || (!acceptsCalls && call != null && !call.isOutcomeQuery())) {
                 return OfferResult.CLOSED;
             }
             if (queuedBytes > 0 && queuedBytes + frame.length > limit) {
@@ -133,7 +133,7 @@ public final class Outbox {
         }
         boolean direct = directly && !Thread.currentThread().isInterrupted();
         // Send at most one message. Frames that were queued in the meantime may be too much work for this thread.
-        if (!direct || sendNext() && !stopIfEmpty()) {
+        if (!direct || (sendNext() && !stopIfEmpty())) {
             scheduleWriter();
         }
         return OfferResult.ACCEPTED;

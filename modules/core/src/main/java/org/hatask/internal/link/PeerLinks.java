@@ -132,7 +132,7 @@ final class PeerLinks {
         boolean backingOff = !ignoreBackoff && unreachableReason != null && now - backoffEndNanos < 0;
         Link openLink = firstOpen();
         // A stopping peer is dialled only after its last link has closed, to detect whether its process was killed.
-        if (closed || dialling || backingOff || openLink != null && (peerLeaving || openLink.isDialled())) {
+        if (closed || dialling || backingOff || (openLink != null && (peerLeaving || openLink.isDialled()))) {
             return false;
         }
         dialling = true;
@@ -229,7 +229,7 @@ final class PeerLinks {
 
     /** Returns whether the peer is stopping or has refused a connection. A timeout does not count, because the peer may recover. */
     synchronized boolean isGone() {
-        return peerLeaving || connectionRefused && firstOpen() == null;
+        return peerLeaving || (connectionRefused && firstOpen() == null);
     }
 
     /** Returns whether no link is open although a link existed or a dial failed. */

@@ -114,7 +114,7 @@ public final class ColdStandby implements Scope, BeanDefinitionRegistryPostProce
         String bean = currentBean;
         for (ComponentStatus component : components) {
             Object instance = existing(component.name());
-            if (component.state() == ComponentState.RUNNING || instance != null && !(instance instanceof Lifecycle)) {
+            if (component.state() == ComponentState.RUNNING || (instance != null && !(instance instanceof Lifecycle))) {
                 started++;
             }
             if (bean == null && IN_TRANSITION.contains(component.state())) {

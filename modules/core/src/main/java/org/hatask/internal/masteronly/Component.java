@@ -107,7 +107,7 @@ final class Component {
         ComponentRun current = run.get();
         boolean awaitsInvocation = status.state() == ComponentState.STOPPING && current != null && current.isBusy();
         return Stream.of(stoppingSinceNanos, firstStopNanos).anyMatch(since -> since != null && hasPassed(since, limit))
-                || awaitsInvocation && hasPassed(sinceNanos, limit);
+                || (awaitsInvocation && hasPassed(sinceNanos, limit));
     }
 
     /** Starts or clears the timer after which the component is stuck. A running timer continues. */

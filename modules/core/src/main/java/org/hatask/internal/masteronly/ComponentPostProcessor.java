@@ -169,11 +169,11 @@ public final class ComponentPostProcessor implements BeanFactoryPostProcessor, B
         public boolean matches(Method called, Class<?> type) {
             Method method = AopUtils.getMostSpecificMethod(called, type);
             return isListener(method, type)
-                    || AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                    || (AnnotatedElementUtils.hasAnnotation(method, Async.class)
                             && !AnnotatedElementUtils.hasAnnotation(method, HaTask.class)
                             && !AnnotatedElementUtils.findMergedRepeatableAnnotations(
                                             method, Scheduled.class, Schedules.class)
-                                    .isEmpty();
+                                    .isEmpty());
         }
     }
 

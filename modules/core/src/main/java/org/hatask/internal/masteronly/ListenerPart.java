@@ -144,7 +144,7 @@ final class ListenerPart implements Lifecycle {
     @Override
     public boolean isRunning() {
         SmartLifecycle current = container;
-        return current != null && (!current.isAutoStartup() || current.isRunning() && hasAllConsumers(current));
+        return current != null && (!current.isAutoStartup() || (current.isRunning() && hasAllConsumers(current)));
     }
 
     /** A Kafka container keeps running after a fatal error has stopped one of its consumers. */

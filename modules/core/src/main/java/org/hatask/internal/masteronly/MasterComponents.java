@@ -185,7 +185,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
             return false;
         }
         Long until = noRebalanceUntil.get(partition);
-        return until != null && host.nanoTime().getAsLong() - until < 0
+        return (until != null && host.nanoTime().getAsLong() - until < 0)
                 || componentsOf(partition).map(Component::run).anyMatch(run -> run != null && run.isBusy());
     }
 

@@ -86,7 +86,7 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         checkScope(name, type, definition);
         Class<?> factoryType = beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + name, false);
         if (FactoryBean.class.isAssignableFrom(type)
-                || factoryType != null && FactoryBean.class.isAssignableFrom(factoryType)) {
+                || (factoryType != null && FactoryBean.class.isAssignableFrom(factoryType))) {
             throw invalid(
                     name,
                     type,
@@ -120,9 +120,9 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                 type, candidate -> ComponentPostProcessor.isListener(candidate, type))) {
             if (Modifier.isPrivate(method.getModifiers())
                     || Modifier.isFinal(method.getModifiers())
-                    || Modifier.isFinal(type.getModifiers())
+                    || (Modifier.isFinal(type.getModifiers())
                             && ClassUtils.getInterfaceMethodIfPossible(method, type)
-                                    .equals(method)) {
+                                    .equals(method))) {
                 throw invalid(
                         name,
                         type,

@@ -80,7 +80,7 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     public Object postProcessBeforeInitialization(Object bean, String name) {
         String target = ScopedProxyUtils.getTargetBeanName(name);
         if (components.annotation(bean, name) != null
-                || beans.containsLocalBean(target) && components.annotation(target) != null) {
+                || (beans.containsLocalBean(target) && components.annotation(target) != null)) {
             marked.add(ComponentPostProcessor.publicName(name));
             filterScanners();
         }

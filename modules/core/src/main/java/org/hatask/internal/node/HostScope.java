@@ -32,7 +32,7 @@ enum HostScope {
         // 172.31 is excluded, because it is the default network of AWS.
         boolean isDefaultBridge = address.matches("(172\\.17|10\\.88)(\\.\\d+){2}|10\\.0\\.2\\.100");
         boolean isComposeBridge = address.matches("172\\.(1[89]|2\\d|30)(\\.\\d+){2}");
-        return isDefaultBridge && kind != Machine.Kind.POD || isComposeBridge && kind == Machine.Kind.CONTAINER
+        return (isDefaultBridge && kind != Machine.Kind.POD) || (isComposeBridge && kind == Machine.Kind.CONTAINER)
                 ? CONTAINER_BRIDGE
                 : ROUTABLE;
     }

@@ -160,8 +160,8 @@ public final class NodeIdentity {
     public void warnAboutDefaults(Node announced, boolean manualElection) {
         HostScope scope = hostScope();
         boolean hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
-        boolean isIntended = scope == HostScope.LOOPBACK && hasLocalStore
-                || scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost();
+        boolean isIntended = (scope == HostScope.LOOPBACK && hasLocalStore)
+                || (scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost());
         if (announced.acceptsLinks() && scope != HostScope.ROUTABLE && !isIntended) {
             log.warn(
                     "Node {} announces {}, which is {}. Nodes on other hosts cannot call this node. Set ha.node.host to"
@@ -182,7 +182,7 @@ public final class NodeIdentity {
                     endpoint.address());
         }
         boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
-        boolean hasStableId = StringUtils.hasText(properties.id()) || hasStableName && fixedPort() != null;
+        boolean hasStableId = StringUtils.hasText(properties.id()) || (hasStableName && fixedPort() != null);
         if (manualElection && announced.mayBecomeMaster() && !hasStableId) {
             log.warn(
                     "Node {} has a default id, which can change with a restart or a new container. If this node is the"

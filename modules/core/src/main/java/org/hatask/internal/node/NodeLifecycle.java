@@ -309,7 +309,7 @@ public final class NodeLifecycle
             return view.members().stream()
                     .filter(node -> node.mayBecomeMaster() && !node.isSameProcessAs(view.self()))
                     .anyMatch(node ->
-                            !parts.settings.manualElection() || appointment != null && appointment.appoints(node));
+                            !parts.settings.manualElection() || (appointment != null && appointment.appoints(node)));
         }
 
         @Override

@@ -245,7 +245,7 @@ public final class PropagatedContext implements CallerContext {
             Object value = isState
                     ? stateFormat.read(json.asText().getBytes(StandardCharsets.UTF_8), null)[0]
                     : JSON.treeToValue(json, ValueKind.valueOf(kind).type);
-            if (value == null || !isState && ValueKind.of(value) == null) {
+            if (value == null || (!isState && ValueKind.of(value) == null)) {
                 throw new IllegalArgumentException();
             }
             accessor.setValue((V) value);

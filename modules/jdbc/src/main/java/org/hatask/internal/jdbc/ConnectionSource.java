@@ -117,7 +117,7 @@ public final class ConnectionSource {
             return false;
         }
         HikariConnector hikari = target == null ? null : HikariConnector.of(target);
-        if (hikari == null || target != dataSource && !reachesSameTables(hikari)) {
+        if (hikari == null || (target != dataSource && !reachesSameTables(hikari))) {
             log.info(
                     "HA Task cannot open its own connections with the settings of the data source {}, so it "
                             + "borrows up to three connections and keeps them. If the data source is a pool, add three "

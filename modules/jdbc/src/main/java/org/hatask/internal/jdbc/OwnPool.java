@@ -83,7 +83,7 @@ final class OwnPool {
                 throw ConnectionSource.noConnection(last == null ? null : last.cause());
             }
             AcquiredConnection acquired = poll();
-            if (acquired != null || full && connector.hasIdleConnection()) {
+            if (acquired != null || (full && connector.hasIdleConnection())) {
                 return acquired;
             }
         }

@@ -80,7 +80,7 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
         // Both threads also end with their session. A working Curator then replaces the handle at once, without a
         // server, and it reports a new connection at once. So only a lasting condition is a failure.
         boolean ended = hasDied(current.sendThread) || hasDied(current.eventThread);
-        boolean overdue = ended || awaitsCuratorReconnect && current.connected;
+        boolean overdue = ended || (awaitsCuratorReconnect && current.connected);
         boolean loginRefused = zooKeeper.getState() == States.AUTH_FAILED;
         overdueChecks = overdue && !loginRefused && current == lastCheckedHandle ? overdueChecks + 1 : 0;
         lastCheckedHandle = current;

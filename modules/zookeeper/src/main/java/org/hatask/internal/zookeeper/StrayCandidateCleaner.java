@@ -44,7 +44,7 @@ final class StrayCandidateCleaner {
                 && masterlessSince
                         .plus(timeout.multipliedBy(DELAY_IN_SESSION_TIMEOUTS))
                         .isBefore(store.loop().now());
-        if (session == null || !stuck || hasScanned && now - scannedNanos < timeout.toNanos()) {
+        if (session == null || !stuck || (hasScanned && now - scannedNanos < timeout.toNanos())) {
             return;
         }
         hasScanned = true;

@@ -75,7 +75,7 @@ record CommandRules(boolean operatorChoosesMaster) {
         OperatorCommands.Appointment appointment = commands.appointment();
         boolean appointed = appointment != null && appointment.appoints(node);
         // Promoting the current master is allowed if that replaces the appointment, for example a demotion.
-        if (view.isMaster(node) && (appointed || !operatorChoosesMaster && appointment == null)) {
+        if (view.isMaster(node) && (appointed || (!operatorChoosesMaster && appointment == null))) {
             return Optional.of("Node " + node.id() + " is master already.");
         }
         return checkInProgress(view, commands, now);

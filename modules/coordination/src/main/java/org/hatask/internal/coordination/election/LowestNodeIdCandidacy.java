@@ -173,7 +173,7 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
         boolean leavesMasterAlone =
                 lease.isNewNode() || state.view().self().components().hasFailed(Partition.CLUSTER.group());
         // This node has no record yet, so any candidate that was found above is another node.
-        return !appointed && (backingOff || leavesMasterAlone && state.view().master() != null);
+        return !appointed && (backingOff || (leavesMasterAlone && state.view().master() != null));
     }
 
     /** Creates the record as soon as this node could lead at once. */

@@ -140,7 +140,7 @@ final class MastershipAcquirer {
             return restoreEpoch(context.session(), epoch.version());
         }
         if (mayHaveUnrecordedMaster(epoch, lease, endedEpoch)
-                || isNewProcess && state.view().canAnotherNodeBecomeMaster() && diedAsNewMaster(epoch, lease)) {
+                || (isNewProcess && state.view().canAnotherNodeBecomeMaster() && diedAsNewMaster(epoch, lease))) {
             return done(NotAcquired.NOT_NOW);
         }
         return acquire(context, epoch, history, lease);

@@ -181,8 +181,8 @@ public final class RecordCodec {
                                         && isValidInstant(action.at())
                                         && action.result() != null)
                         && (commands.appointment() == null
-                                || commands.appointment().by() != null
-                                        && isValidInstant(commands.appointment().at()))
+                                || (commands.appointment().by() != null
+                                        && isValidInstant(commands.appointment().at())))
                         && commands.drained().values().stream()
                                 .allMatch(drain -> drain.by() != null && isValidInstant(drain.at())));
     }

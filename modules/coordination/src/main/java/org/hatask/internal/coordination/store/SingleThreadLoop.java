@@ -142,7 +142,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
     }
 
     private boolean isTaskDue() {
-        return busy || executor.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.NANOSECONDS) <= 0;
+        return busy || (executor.getQueue().peek() instanceof Delayed next && next.getDelay(TimeUnit.NANOSECONDS) <= 0);
     }
 
     @Override

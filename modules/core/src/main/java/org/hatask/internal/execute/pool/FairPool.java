@@ -81,7 +81,7 @@ public final class FairPool {
             PoolJob ownJob = currentJob.get();
             // If the current thread has released its slot early, its job is about to return, so that thread can take
             // the new job.
-            if (isWakingThread || ownJob != null && ownJob.slotReleased || !slots.hasAvailable(task)) {
+            if (isWakingThread || (ownJob != null && ownJob.slotReleased) || !slots.hasAvailable(task)) {
                 return; // A waking thread, or the next thread to finish, will take the job.
             }
             isWakingThread = true;

@@ -134,7 +134,7 @@ public final class BatchStaging implements Children {
     /** Adds new tasks as children. Either all are added or none. */
     public synchronized List<TaskRecord> add(List<TaskRecord> submitted) {
         boolean joins = tasks.joinsTransaction();
-        if (phase == Phase.CLOSED || phase == Phase.COMMITTED || phase == Phase.SEALED && !joins) {
+        if (phase == Phase.CLOSED || phase == Phase.COMMITTED || (phase == Phase.SEALED && !joins)) {
             throw new IllegalStateException("No task is submitted, because the parent of batch " + id
                     + " has already finished. Let the parent wait for all threads that submit its children.");
         }

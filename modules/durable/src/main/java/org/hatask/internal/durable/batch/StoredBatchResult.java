@@ -66,8 +66,8 @@ public final class StoredBatchResult implements BatchResult {
     public static boolean canReceive(TaskDefinition task) {
         return task.isDurable()
                 && (task.parameterTypes().isEmpty()
-                        || task.parameterTypes().equals(List.of(BatchResult.class))
-                                && !task.flow().isKeyed());
+                        || (task.parameterTypes().equals(List.of(BatchResult.class))
+                                && !task.flow().isKeyed()));
     }
 
     static String argumentOf(Batch batch) {

@@ -46,7 +46,7 @@ public record HaltedKeys(String task, int count, List<HaltingTask> examples) {
     /** Returns whether the task halts its key, provided that its name is ordered. An older version may have stored no key. */
     public static boolean halts(TaskRecord task) {
         return task.flow().key() != null
-                && (task.state() == TaskState.PARKED || task.state() == TaskState.FAILED && task.failedAt() != null);
+                && (task.state() == TaskState.PARKED || (task.state() == TaskState.FAILED && task.failedAt() != null));
     }
 
     /**

@@ -122,7 +122,7 @@ public final class LimitUsage {
     /** Returns an upper bound for the number of keys that {@link #isFull} reports for the task. */
     public int fullKeys(String task) {
         return limitsOf(task)
-                .filter(limit -> limit.ordered() || limit.perKey() && limit.concurrency() > 0)
+                .filter(limit -> limit.ordered() || (limit.perKey() && limit.concurrency() > 0))
                 .mapToInt(limit -> held(limit).size())
                 .sum();
     }

@@ -102,7 +102,7 @@ public record TaskQuery(
          */
         boolean isBefore(TaskRecord other) {
             int order = submittedAt.compareTo(other.submittedAt());
-            return order > 0 || order == 0 && id.compareTo(other.id()) > 0;
+            return order > 0 || (order == 0 && id.compareTo(other.id()) > 0);
         }
 
         /** Returns the position in the form {@code <millis>~<id>}, for a URL. */

@@ -108,7 +108,7 @@ public record Declarations(List<Declaration> all) {
         for (int i = 0; i < all.size(); i++) {
             Declaration known = all.get(i);
             Instant ended = known.endedAt();
-            if (ended == null || ended.plus(RETENTION).isAfter(now) && all.size() - i <= MAX_RETAINED) {
+            if (ended == null || (ended.plus(RETENTION).isAfter(now) && all.size() - i <= MAX_RETAINED)) {
                 retained.add(
                         known.matches(ownDeclaration)
                                 ? known.withNodes(

@@ -85,9 +85,9 @@ final class DeclaredSchedules {
     /** Returns whether this node may submit the planned runs of the schedule. */
     boolean allowsRun(Schedule schedule) {
         return !schedule.key().isDeclared()
-                || isDeclaredHere(schedule)
+                || (isDeclaredHere(schedule)
                         && takenOver.contains(
-                                node.registry().currentName(schedule.key().task()));
+                                node.registry().currentName(schedule.key().task())));
     }
 
     /** Returns false for a declared schedule that has lost its last node, even if no round has ended the schedule yet. */

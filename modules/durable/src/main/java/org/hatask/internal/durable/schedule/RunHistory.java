@@ -77,7 +77,7 @@ public record RunHistory(
         boolean wasInterrupted = false;
         for (TaskAttempt attempt : run.attempts()) {
             if (attempt.end() == TaskAttempt.End.LOST
-                    || wasInterrupted && MissedRuns.isLate(end, attempt.startedAt())) {
+                    || (wasInterrupted && MissedRuns.isLate(end, attempt.startedAt()))) {
                 break;
             }
             wasInterrupted = attempt.wasInterruptedOrLost();

@@ -144,9 +144,9 @@ public record Schedule(
     boolean isOutdated(TaskRecord task) {
         boolean lacksNode = !task.task().equals(key.task()) && !declarations.isKnownToAll(task.task());
         boolean isSuperseded = !isForNextTime(task)
-                || task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments()));
+                || (task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments())));
         return task.isWaiting()
-                && (!isActive() || hasRun(RunKind.REMOVED) || lacksNode || hasRun(RunKind.PLANNED) && isSuperseded);
+                && (!isActive() || hasRun(RunKind.REMOVED) || lacksNode || (hasRun(RunKind.PLANNED) && isSuperseded));
     }
 
     boolean isForNextTime(TaskRecord task) {

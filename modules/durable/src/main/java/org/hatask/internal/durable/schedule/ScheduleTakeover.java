@@ -52,9 +52,9 @@ final class ScheduleTakeover {
         String owner = schedule.owner();
         // The planned times are final only when no run can start and the last attempt has ended.
         boolean isComplete = schedule.timetable() == null
-                || schedule.storedBy().contains(self)
+                || (schedule.storedBy().contains(self)
                         && (owner == null || !records.isLive(owner))
-                        && continueWith.test(schedule.timetable());
+                        && continueWith.test(schedule.timetable()));
         CoordinatedSchedule changed =
                 isComplete ? CoordinatedSchedule.create(copies.task(), nodes, null) : schedule.withStoredBy(nodes);
         boolean isUnchanged = copies.agree()

@@ -226,7 +226,7 @@ final class Scheduler {
             return record -> Transitions.release(record, now.plus(POLL_INTERVAL));
         }
         boolean skips = schedule.hasRun(Schedule.RunKind.REMOVED)
-                || schedule.isForNextTime(run) && run.attempt() == 1 && checkMissed(schedule, run, now);
+                || (schedule.isForNextTime(run) && run.attempt() == 1 && checkMissed(schedule, run, now));
         return skips ? record -> Transitions.skipRun(record, now) : null;
     }
 

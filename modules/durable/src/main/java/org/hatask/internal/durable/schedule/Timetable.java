@@ -72,7 +72,8 @@ public record Timetable(
         for (Timing timing : timings) {
             String cron = timing.cron();
             Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
-            if (cron != null && cron.length() > MAX_CRON_LENGTH || pause != null && pause.compareTo(MAX_INTERVAL) > 0) {
+            if ((cron != null && cron.length() > MAX_CRON_LENGTH)
+                    || (pause != null && pause.compareTo(MAX_INTERVAL) > 0)) {
                 throw new IllegalArgumentException(
                         "A schedule has a cron expression of more than " + MAX_CRON_LENGTH
                                 + " characters, or an interval of more than 1000 years. Shorten the expression or the interval.");

@@ -49,8 +49,8 @@ public record FailureHandlers(
         }
         // Two failures may have the same time, so the state is compared too.
         return !after.failedAt().equals(before.failedAt())
-                || (after.state() == TaskState.FAILED || after.state() == TaskState.PARKED)
-                        && after.state() != before.state();
+                || ((after.state() == TaskState.FAILED || after.state() == TaskState.PARKED)
+                        && after.state() != before.state());
     }
 
     /** Prefers a task's own handler to a default handler, and then the declaration of this node to that of the submitting node. */

@@ -292,7 +292,7 @@ public final class TransactionScope implements TransactionSynchronization {
     @Override
     public void resume() {
         Deque<TransactionScope> suspended = SUSPENDED.get();
-        if (suspended == null || suspended.remove(this) && suspended.isEmpty()) {
+        if (suspended == null || (suspended.remove(this) && suspended.isEmpty())) {
             SUSPENDED.remove();
         }
     }

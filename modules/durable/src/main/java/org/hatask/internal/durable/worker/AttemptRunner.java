@@ -180,7 +180,7 @@ public final class AttemptRunner {
         long epoch = epoch(task);
         // A MASTER task needs the mastership under which it was claimed.
         boolean hasRole =
-                task.role() != Role.MASTER || epoch != 0 && claimed.record().epoch() == epoch;
+                task.role() != Role.MASTER || (epoch != 0 && claimed.record().epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
         } else if (!hasRole || !admits(task)) {
@@ -290,7 +290,7 @@ public final class AttemptRunner {
             return finalStep(claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
         }
         boolean interrupted = outcome instanceof Outcome.Cancelled
-                || outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
+                || (outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED);
         if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
             return rules.lostStep("The HA engine of the executing node failed.");
         }

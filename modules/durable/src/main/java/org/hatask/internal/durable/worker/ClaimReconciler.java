@@ -149,7 +149,7 @@ final class ClaimReconciler {
                 && stored.claimNo() == claim.claimNo()
                 && Objects.equals(stored.lastNode(), claim.lastNode());
         // No other attempt follows a committed success, or the failure of a task with onNodeLoss = FAIL.
-        if (!claim.isHeldBy(claimed.worker()) || stored != null && isOwnRow && !stored.isWaiting()) {
+        if (!claim.isHeldBy(claimed.worker()) || (stored != null && isOwnRow && !stored.isWaiting())) {
             return;
         }
         // The task of an ended worker may have finished elsewhere, and may have been deleted since.

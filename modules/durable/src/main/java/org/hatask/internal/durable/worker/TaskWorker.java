@@ -281,8 +281,8 @@ public final class TaskWorker {
         if (!claimed.holdsLimit()) {
             // The end of a suspect may allow the claim of other suspects.
             if (claimed.record().nodeDeaths() > 0
-                    || poller.hasBacklog()
-                            && claimedTasks.needsMore(claimed.task().name())) {
+                    || (poller.hasBacklog()
+                            && claimedTasks.needsMore(claimed.task().name()))) {
                 pollJob.runSoon();
             }
         } else if (claimed.state() == ClaimedTask.ClaimState.DONE) {

@@ -127,7 +127,7 @@ public final class WorkerLease {
             unsettle();
         }
         if (result == RenewalResult.ENDED
-                || result == RenewalResult.MISSING && gapNanos > EndedWorker.RETENTION.toNanos()) {
+                || (result == RenewalResult.MISSING && gapNanos > EndedWorker.RETENTION.toNanos())) {
             log.info(
                     "The lease of worker {} has ended, and other nodes may have claimed its durable tasks; registering again",
                     before.worker());

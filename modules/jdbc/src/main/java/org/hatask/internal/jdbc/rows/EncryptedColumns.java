@@ -97,7 +97,7 @@ public final class EncryptedColumns {
      * @param boundTo the identity of the row, and the plain values to authenticate
      */
     public @Nullable String seal(String boundTo, String column, @Nullable String value) {
-        if (value == null || mode == Mode.OFF && !value.startsWith(PREFIX) && value.indexOf('\0') < 0) {
+        if (value == null || (mode == Mode.OFF && !value.startsWith(PREFIX) && value.indexOf('\0') < 0)) {
             return value;
         }
         String whole = encode(boundTo, column, value);

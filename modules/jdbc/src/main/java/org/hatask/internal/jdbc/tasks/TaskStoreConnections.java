@@ -170,8 +170,8 @@ final class TaskStoreConnections implements AutoCloseable {
             } catch (SQLException e) {
                 // In both cases nothing was written, so a retry is safe. A read-only error suggests a database
                 // failover. The pool has discarded that connection, and a new one may reach the writable server.
-                boolean shouldRetry =
-                        SqlStates.isRolledBack(e) && attempt < MAX_ATTEMPTS || SqlStates.isReadOnly(e) && attempt == 1;
+                boolean shouldRetry = (SqlStates.isRolledBack(e) && attempt < MAX_ATTEMPTS)
+                        || (SqlStates.isReadOnly(e) && attempt == 1);
                 if (!shouldRetry) {
                     throw translate(e);
                 }
@@ -212,7 +212,7 @@ final class TaskStoreConnections implements AutoCloseable {
         }
         SqlSession session = new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), cachePlans);
         boolean autoCommit = mode == ExecutionMode.AUTO_COMMIT
-                || mode == ExecutionMode.READ_COMMITTED_STATEMENT && connection.isReadCommitted();
+                || (mode == ExecutionMode.READ_COMMITTED_STATEMENT && connection.isReadCommitted());
         return autoCommit ? work.run(session) : connection.inTransaction(ignored -> work.run(session));
     }
 
