@@ -43,7 +43,13 @@
                 <arg>-Xdoclint:all/private,-missing</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-Xplugin:ErrorProne -XepDisableAllChecks -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</arg>
+                <!--
+                  Runs NullAway and the default checks of Error Prone, except:
+                  ArrayRecordComponent: records carry frames and arguments without copying them.
+                  FutureReturnValueIgnored: reports every callback on a CompletableFuture, and every timer.
+                  ThreadLocalUsage: several nodes can share a JVM, so the state of a node must not be static.
+                -->
+                <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -Xep:ArrayRecordComponent:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ThreadLocalUsage:OFF</arg>
               </compilerArgs>
               <annotationProcessorPaths>
                 <path>

@@ -550,6 +550,7 @@ public record HaProperties(
      *     up to 5m
      * @param maxEjected maximum percentage of the live nodes that may be excluded at the same time
      */
+    @SuppressWarnings("JavaDurationGetSecondsGetNano") // Only the fraction of a second is meant.
     public record FailureDetectionProperties(
             @DefaultValue("1s") Duration slowAfter,
             @DefaultValue("80") int badRate,

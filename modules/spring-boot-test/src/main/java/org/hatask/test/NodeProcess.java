@@ -75,6 +75,7 @@ final class NodeProcess {
     }
 
     /** Creates a future for a call from the test. The future fails if this process is killed first. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     <T extends @Nullable Object> CompletableFuture<T> newCall() {
         CompletableFuture<T> call = new CompletableFuture<>();
         calls.add(call);

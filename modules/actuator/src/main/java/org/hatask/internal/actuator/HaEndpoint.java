@@ -65,6 +65,7 @@ public class HaEndpoint {
      * @param after the value {@code next} of the previous page
      * @param limit the page size
      */
+    @SuppressWarnings("InvalidParam") // The comment names sections, not parameters.
     @ReadOperation
     public @Nullable Object section(
             @Selector String section,

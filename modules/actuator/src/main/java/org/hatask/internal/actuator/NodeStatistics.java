@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
@@ -109,6 +110,6 @@ record NodeStatistics(
 
     /** Converts to milliseconds with three decimal places. */
     private static @Nullable Double millis(@Nullable Duration duration) {
-        return duration == null ? null : duration.toNanos() / 1_000 / 1_000.0;
+        return duration == null ? null : TimeUnit.MICROSECONDS.convert(duration) / 1_000.0;
     }
 }

@@ -98,6 +98,7 @@ record DeclaredType(Class<?> raw, List<DeclaredType> arguments) {
     }
 
     /** Returns a subtype with the type arguments that follow from this type, such as {@code Ok<Order>} for {@code Result<Order>}. */
+    @SuppressWarnings("ReferenceEquality") // Different variables can have equal bounds.
     DeclaredType narrow(Class<?> subtype) {
         if (subtype.isArray()) {
             return of(subtype);

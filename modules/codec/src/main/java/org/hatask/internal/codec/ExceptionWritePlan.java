@@ -3,7 +3,6 @@ package org.hatask.internal.codec;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -40,7 +39,7 @@ final class ExceptionWritePlan {
 
     private final Predicate<Class<?>> withholdsFieldsOf;
     private final Set<StateField> omittedFields = new HashSet<>();
-    private final Map<Throwable, MessageMode> messageModes = new IdentityHashMap<>(0);
+    private final IdentityHashMap<Throwable, MessageMode> messageModes = new IdentityHashMap<>(0);
     private boolean omitsWholeFields;
 
     /** @param withholdsFieldsOf selects the exception classes whose own fields are never written, except for causes */

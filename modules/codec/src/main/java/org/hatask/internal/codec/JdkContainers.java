@@ -49,6 +49,7 @@ import org.springframework.util.LinkedCaseInsensitiveMap;
  * reflection, so each entry defines how to read the content and recreate the container. Many JDK container classes are
  * not public and are identified by a sample instance. To add a type, add a line to the static initializer.
  */
+@SuppressWarnings("JdkObsolete") // Applications may use these types.
 final class JdkContainers {
 
     /** Starts the type name of an unmodifiable view, whose only part is the container behind the view. */

@@ -69,6 +69,7 @@ import org.springframework.core.io.ByteArrayResource;
  * <em>composite</em> is a JSON array of parts, and a <em>holder</em> is a composite with one part. To add a type, add a
  * line to the static initializer.
  */
+@SuppressWarnings("JdkObsolete") // Applications may use StringBuffer.
 final class JdkValues {
 
     /** The maximum digits of a number. The cost of parsing grows faster than the number of digits. */
@@ -428,6 +429,7 @@ final class JdkValues {
                         shapes.position(declared.argumentOf(Map.Entry.class, 1)))));
     }
 
+    @SuppressWarnings("TypeParameterUnusedInFormals") // The reader has checked the type of the part.
     private static <P> P onlyPart(@Nullable Object[] parts) {
         if (parts.length > 1) {
             throw new IllegalArgumentException("parts would be lost");
@@ -436,7 +438,8 @@ final class JdkValues {
     }
 
     /** Returns a part that must not be null. */
-    @SuppressWarnings("unchecked") // The reader has checked the part against the type of its position.
+    // The reader has checked the part against the type of its position.
+    @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
     static <P> P get(@Nullable Object[] parts, int index) {
         return (P) Objects.requireNonNull(parts[index]);
     }

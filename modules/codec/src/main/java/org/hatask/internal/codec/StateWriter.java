@@ -51,7 +51,7 @@ final class StateWriter {
     private final List<Throwable> errors = new ArrayList<>();
     private final List<ReadCost> readCosts = new ArrayList<>();
     private int structureCount;
-    private final Map<Object, Integer> numbersByObject = new IdentityHashMap<>(4);
+    private final IdentityHashMap<Object, Integer> numbersByObject = new IdentityHashMap<>(4);
     private final Map<String, Integer> typeNameIndexes = new HashMap<>();
 
     /** Whether the current field is restricted, see {@link AllowedClasses}. */

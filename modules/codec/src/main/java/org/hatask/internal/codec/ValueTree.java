@@ -34,9 +34,9 @@ final class ValueTree {
     private final Set<Object> sharedNodes = Collections.newSetFromMap(new IdentityHashMap<>());
 
     /** The classes of lists and sets are kept outside the tree, so that a migration finds a plain list for each of them. */
-    private final Map<Object, String> collectionTypes = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, String> collectionTypes = new IdentityHashMap<>();
 
-    private final Map<Object, Integer> writtenNumbers = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, Integer> writtenNumbers = new IdentityHashMap<>();
     private int writtenCount;
 
     ValueTree(JsonFactory factory, Shapes shapes) {

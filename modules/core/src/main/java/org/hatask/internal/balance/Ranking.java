@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
 public record Ranking(String strategy, @Nullable String scoreMeaning, List<Rank> ranks) {
 
     /**
+     * The result of the strategy for one node.
+     *
      * @param node the candidate
      * @param score the score from the strategy, or null
      * @param excluded why the strategy ignores the node, or null if the node is considered

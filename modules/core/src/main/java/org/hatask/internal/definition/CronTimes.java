@@ -64,7 +64,7 @@ public record CronTimes(String expression, @Nullable ZoneId zone) {
     }
 
     private static boolean hasWildcardHours(String expression) {
-        String[] fields = expression.strip().split("\\s+");
+        String[] fields = expression.strip().split("\\s+", -1);
         return fields.length == 1 ? expression.strip().equals("@hourly") : fields[HOURS_FIELD].startsWith("*");
     }
 }

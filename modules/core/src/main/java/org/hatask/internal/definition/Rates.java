@@ -9,7 +9,11 @@ public final class Rates {
 
     private Rates() {}
 
-    /** @throws IllegalArgumentException if the text is not a valid rate; the message describes the expected form */
+    /**
+     * Parses a count and a period, separated by a slash.
+     *
+     * @throws IllegalArgumentException if the text is not a valid rate; the message describes the expected form
+     */
     public static Rate parse(String text) {
         String[] parts = text.split("/", -1);
         try {

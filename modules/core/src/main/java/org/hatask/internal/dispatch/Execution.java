@@ -543,6 +543,7 @@ final class Execution {
      * Handles a round in which no node accepted the attempt: waits for a cluster change or a short pause, or fails the
      * call.
      */
+    @SuppressWarnings("ReferenceEquality") // Every change replaces the view.
     private Step waitForNode(ClusterView view, List<Node> capableNodes) {
         // On a stopping node, a nested call waits until the shutdown interrupts the calling task, which can then run
         // again elsewhere. An exception from this call would make the calling task fail instead.

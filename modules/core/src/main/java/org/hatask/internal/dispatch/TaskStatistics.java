@@ -58,6 +58,7 @@ public final class TaskStatistics {
     }
 
     /** Counts a call as waiting for a node until {@code endOfWait} completes. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     void recordBlocked(Step.Obstacle obstacle, CompletableFuture<?> endOfWait) {
         obstaclesByWait.put(endOfWait, obstacle);
         endOfWait.whenComplete((done, error) -> obstaclesByWait.remove(endOfWait));
@@ -106,6 +107,8 @@ public final class TaskStatistics {
     }
 
     /**
+     * The statistics of a task at one moment.
+     *
      * @param calls the number of finished calls
      * @param perSecond the finished calls per second, over the last three to six seconds
      * @param failures the number of calls that threw an exception
@@ -124,6 +127,8 @@ public final class TaskStatistics {
             @Nullable BlockedCalls blocked) {}
 
     /**
+     * The calls of a task that are waiting for a node.
+     *
      * @param calls the number of waiting calls
      * @param longest how long the oldest call has been waiting
      * @param reason why the oldest call is waiting

@@ -13,7 +13,7 @@ public interface Children {
     /** Creates the collector of an attempt, on the thread that is about to call the task's method. */
     interface Factory {
 
-        /** @param journal null if the task is not durable */
+        /** Opens the collector of an attempt. The journal is null if the task is not durable. */
         Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal);
     }
 

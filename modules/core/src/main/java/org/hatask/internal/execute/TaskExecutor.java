@@ -577,6 +577,7 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     /** Returns whether the method of this attempt is inside {@link System#exit}. */
+    @SuppressWarnings("ReferenceEquality") // Each attempt is one object.
     public boolean isExitingJvm(Attempt attempt) {
         return runningAttempts.stream()
                 .filter(runningAttempt -> runningAttempt.details() == attempt)

@@ -414,6 +414,7 @@ final class NodeBreaker {
     /** The error that is recorded for a bad call. Shared, so without a stack trace. */
     private static final class BadCallException extends Exception {
 
+        @SuppressWarnings("StaticAssignmentOfThrowable") // Has no stack trace, and is never thrown.
         static final BadCallException INSTANCE = new BadCallException();
 
         private BadCallException() {

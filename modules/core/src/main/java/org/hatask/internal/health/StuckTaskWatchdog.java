@@ -83,6 +83,7 @@ public final class StuckTaskWatchdog {
     }
 
     /** Checks the running attempts. Called by the health timer several times a second. */
+    @SuppressWarnings("ReferenceEquality") // The constant is a marker.
     public void tick() {
         List<Overrun> overruns = executor.overruns(OVERDUE_AFTER);
         WatchdogStatus before = state;

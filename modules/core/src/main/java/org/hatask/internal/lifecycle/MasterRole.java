@@ -98,6 +98,7 @@ public final class MasterRole implements MastershipListener, Supervised {
     }
 
     /** Resolves the collaborators during startup, because a bean lookup could block the election's thread. */
+    @SuppressWarnings("ReturnValueIgnored") // The supplier caches its result.
     public void prepare() {
         collaborators.get();
     }

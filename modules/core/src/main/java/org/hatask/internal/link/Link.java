@@ -649,6 +649,7 @@ final class Link {
         return true;
     }
 
+    @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The map is concurrent.
     private void releaseResources(CloseCode code, String reason) {
         outbox.close();
         releaseIncomingFrame();

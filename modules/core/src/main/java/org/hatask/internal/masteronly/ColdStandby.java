@@ -172,13 +172,13 @@ public final class ColdStandby implements Scope, BeanDefinitionRegistryPostProce
         return isPromoting() ? create(name, factory) : beans.getBean(name);
     }
 
+    @SuppressWarnings("EqualsNull") // Spring replaces a null bean with a placeholder that equals null.
     private Object create(String name, ObjectFactory<?> factory) {
         String dependent = currentBean;
         currentBean = name;
         inCreation.add(name);
         try {
             Object instance = factory.getObject();
-            // Spring replaces a null bean with a placeholder that equals null.
             if (instance.equals(null)) {
                 throw new IllegalStateException(
                         "The @Bean method returned null, which is not allowed for the @MasterOnly bean '" + name + "'");

@@ -243,6 +243,7 @@ final class Component {
     }
 
     /** Plans the next start if the component has failed and has now stopped. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
     void finishFailure() {
         if (status.state() == ComponentState.STOPPING && tryStop()) {
             retryAtNanos = host.nanoTime().getAsLong() + backoff().toNanos();

@@ -183,6 +183,7 @@ final class ListenerPart implements Lifecycle {
     }
 
     /** Containers wait at most a few seconds for a listener, but the next master must not start before the listener's end. */
+    @SuppressWarnings("LockNotBeforeTry") // No code runs under the lock.
     private void awaitCalls() {
         calls.writeLock().lock();
         calls.writeLock().unlock();

@@ -64,7 +64,7 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     private final List<ScannerFilter> filters = new CopyOnWriteArrayList<>();
 
     /** The withheld endpoints, by the object in which a scanner has found them. Guarded by the monitor of this object. */
-    private final Map<Object, List<ListenerPart.Endpoint>> endpoints = new IdentityHashMap<>();
+    private final IdentityHashMap<Object, List<ListenerPart.Endpoint>> endpoints = new IdentityHashMap<>();
 
     public MessageListeners(AbstractBeanFactory beans, ComponentPostProcessor components) {
         this.beans = beans;
@@ -112,24 +112,21 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     private @Nullable Object onRegistryCall(MethodInvocation call, Map<String, Lifecycle> containers) throws Throwable {
         Object[] arguments = call.getArguments();
         Map<String, Lifecycle> found = new LinkedHashMap<>(containers);
-        switch (call.getMethod().getName()) {
-            case "registerListenerContainer":
-                return withhold(arguments[0], arguments[1], containers) ? null : call.proceed();
-            case "getListenerContainer":
-                return found.containsKey(arguments[0]) ? found.get(arguments[0]) : call.proceed();
-            case "getListenerContainerIds":
-                return union(call.proceed(), found.keySet());
-            case "getListenerContainersMatching":
+        return switch (call.getMethod().getName()) {
+            case "registerListenerContainer" ->
+                withhold(arguments[0], arguments[1], containers) ? null : call.proceed();
+            case "getListenerContainer" -> found.containsKey(arguments[0]) ? found.get(arguments[0]) : call.proceed();
+            case "getListenerContainerIds" -> union(call.proceed(), found.keySet());
+            case "getListenerContainersMatching" -> {
                 found.entrySet()
                         .removeIf(entry -> !(arguments[0] instanceof Predicate<?> byId
                                 ? ((Predicate<String>) byId).test(entry.getKey())
                                 : ((BiPredicate<String, Object>) arguments[0]).test(entry.getKey(), entry.getValue())));
-                return union(call.proceed(), found.values());
-            case "getListenerContainers", "getAllListenerContainers":
-                return union(call.proceed(), found.values());
-            default:
-                return call.proceed();
-        }
+                yield union(call.proceed(), found.values());
+            }
+            case "getListenerContainers", "getAllListenerContainers" -> union(call.proceed(), found.values());
+            default -> call.proceed();
+        };
     }
 
     private static Set<Object> union(@Nullable Object ofRegistry, Collection<?> ofComponents) {

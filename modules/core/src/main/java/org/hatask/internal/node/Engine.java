@@ -263,6 +263,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     }
 
     /** Describes this node for its member record. Called at startup, when the port is known. */
+    @SuppressWarnings("ReferenceEquality") // NONE is a marker.
     Node describeSelf() {
         Node announced =
                 cluster.identity.complete(memoryPort != null, settings.linksEnabled(), keys != ClusterKeys.NONE);

@@ -55,6 +55,7 @@ public final class DurableSchedules implements HaSchedules {
     }
 
     /** Writes immediately if no transaction is open. Otherwise returns the expected result, and writes after the commit. */
+    @SuppressWarnings("ReturnValueIgnored") // A deferred write has no caller to receive its result.
     private <T> T write(String description, Function<Schedules, T> expectedResult, Function<Schedules, T> write) {
         try {
             Schedules schedules = manager.schedules();

@@ -91,6 +91,7 @@ public record Schema(String prefix, boolean initialize, int version) {
     }
 
     /** Applies one script under a lock that ends with the connection. Returns false if other nodes have applied all scripts. */
+    @SuppressWarnings("StringSplitter") // Drops the empty text after the last semicolon.
     private boolean applyNextScript(DedicatedConnection connection) throws SQLException {
         Database database = connection.database();
         if (database == Database.POSTGRESQL) {

@@ -52,7 +52,7 @@ final class ClientPort extends NIOServerCnxnFactory {
     private static final int REQUEST_SESSION_ID = 16;
     private static final int RESPONSE_SESSION_ID = 12;
 
-    private final ServerLogin login;
+    private final ServerLogin serverLogin;
     private volatile boolean stopped;
 
     // Guarded by this.
@@ -60,8 +60,8 @@ final class ClientPort extends NIOServerCnxnFactory {
     private long currentSecond;
     private int guestSessions;
 
-    ClientPort(ServerLogin login) {
-        this.login = login;
+    ClientPort(ServerLogin serverLogin) {
+        this.serverLogin = serverLogin;
     }
 
     /** Stops listening. ZooKeeper also calls this method when a thread of this port dies, and when the peer ends. */
@@ -163,9 +163,9 @@ final class ClientPort extends NIOServerCnxnFactory {
             byte[] password = password(incomingBuffer, REQUEST_SESSION_ID);
             long sessionId = incomingBuffer.getLong(REQUEST_SESSION_ID);
             // Session id 0 requests a new session; any other id resumes one.
-            if (login.isNodePassword(password)) {
+            if (serverLogin.isNodePassword(password)) {
                 markAuthenticated(this);
-            } else if (sessionId == 0 ? !tryCountGuestSession() : !login.isGuestPassword(password, sessionId)) {
+            } else if (sessionId == 0 ? !tryCountGuestSession() : !serverLogin.isGuestPassword(password, sessionId)) {
                 throw new IllegalArgumentException("Refused a client that has no proof of the cluster's key");
             }
             // Remove the proof, because ZooKeeper accepts only its own part of the password.
@@ -180,8 +180,9 @@ final class ClientPort extends NIOServerCnxnFactory {
                 return;
             }
             connectResponseSent = true;
-            byte[] proof =
-                    authenticated ? login.nodeProof() : login.guestProof(buffers[0].getLong(RESPONSE_SESSION_ID));
+            byte[] proof = authenticated
+                    ? serverLogin.nodeProof()
+                    : serverLogin.guestProof(buffers[0].getLong(RESPONSE_SESSION_ID));
             ByteBuffer response = withProof(buffers[0], RESPONSE_SESSION_ID, proof);
             super.sendBuffer(response.putInt(0, response.limit() - Integer.BYTES));
         }
@@ -205,7 +206,7 @@ final class ClientPort extends NIOServerCnxnFactory {
                 case OpCode.auth -> {
                     AuthPacket packet = new AuthPacket();
                     packet.deserialize(request, "auth");
-                    if ("digest".equals(packet.getScheme()) && login.isAuth(packet.getAuth())) {
+                    if ("digest".equals(packet.getScheme()) && serverLogin.isAuth(packet.getAuth())) {
                         markAuthenticated(this);
                         super.readRequest();
                     }

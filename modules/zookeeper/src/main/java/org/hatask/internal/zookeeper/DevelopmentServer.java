@@ -111,6 +111,7 @@ public final class DevelopmentServer extends HostedServer {
         return null;
     }
 
+    @SuppressWarnings("AddressSelection") // A literal has only one address.
     private @Nullable EmbeddedZooKeeper host() throws Exception {
         if (!isPortFree()) {
             logStatus(

@@ -134,6 +134,7 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
     }
 
     /** Starts connecting in the background, whether or not ZooKeeper can be reached. */
+    @Override
     public void start() {
         client.start();
         scheduleOutageReminder();

@@ -88,6 +88,7 @@ final class MasterWatch {
      * Checks that the master record still belongs to this node. A renewal detects a deleted record but not a replaced one, which has the
      * same version. If the cached record belongs to another master, this method confirms that with the store.
      */
+    @SuppressWarnings("ReferenceEquality") // Each term is one object.
     private void checkOwnMastership(MasterTerm term, @Nullable StoreRecord cached) {
         if (cached == null) {
             // The cache may be stale. The renewal fails if the record is really gone.

@@ -325,6 +325,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     }
 
     /** Renews the lease, on condition that this node is still master and the {@link MastershipConditions} still hold. */
+    @SuppressWarnings("ReferenceEquality") // Each term is one object.
     void renew() {
         MasterTerm term = term();
         if (term != null) {

@@ -35,6 +35,7 @@ final class MastershipNotifier {
     }
 
     /** Notifies the listener of the gain, unless that has already happened or the lease is not valid yet. */
+    @SuppressWarnings("ReferenceEquality") // Each term is one object.
     void notifyGained(MasterTerm term) {
         if (announcedTerm == null && term.session().hasValidLease()) {
             announcedTerm = term;

@@ -140,7 +140,7 @@ final class AssignmentWatch {
         if (members.values().stream().map(Node::components).distinct().count() < 2) {
             return candidates;
         }
-        Map<GroupCandidate, NodeComponents> components = new IdentityHashMap<>();
+        IdentityHashMap<GroupCandidate, NodeComponents> components = new IdentityHashMap<>();
         candidates.forEach(
                 candidate -> Optional.ofNullable(members.get(candidate.leader().incarnation()))
                         .ifPresent(node -> components.put(candidate, node.components())));
@@ -241,6 +241,7 @@ final class AssignmentWatch {
      *
      * @return completes on the loop, with whether the write was confirmed; after a failed write the record has been read again
      */
+    @SuppressWarnings("ReferenceEquality") // Every change replaces the object.
     CompletableFuture<Boolean> write(StoreSession session, Assignment expected, Assignment next, StoreWrite... guards) {
         if (expected != currentAssignment) {
             return CompletableFuture.completedFuture(false);

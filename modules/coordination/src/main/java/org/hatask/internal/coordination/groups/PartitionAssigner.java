@@ -80,6 +80,7 @@ final class PartitionAssigner {
     }
 
     /** Writes a new assignment if the current one no longer fits the candidates. */
+    @SuppressWarnings("ReferenceEquality") // An unchanged assignment is the same object.
     void assign() {
         StoreSession session = lease.connectedSession();
         long epoch = clusterMastership.heldEpoch();

@@ -215,6 +215,7 @@ public final class CrashWitnesses {
     }
 
     /** Returns the witnesses of each incarnation. Only members count as witnesses. */
+    @SuppressWarnings("StringSplitter") // An empty name is ignored.
     private Map<String, Set<String>> readWitnesses(Set<String> members) {
         Map<String, Set<String>> witnesses = new HashMap<>();
         for (StoreRecord entry : cache.all()) {

@@ -62,6 +62,7 @@ public final class SingleThreadLoop implements Loop, AutoCloseable {
             }
 
             @Override
+            @SuppressWarnings("NonAtomicVolatileUpdate") // Only the loop's thread writes.
             protected void afterExecute(Runnable task, @Nullable Throwable failure) {
                 finishedTasks = finishedTasks + 1;
                 busy = false;

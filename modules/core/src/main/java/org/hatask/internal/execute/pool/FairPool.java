@@ -200,6 +200,8 @@ public final class FairPool {
     /**
      * Takes the first waiting job whose task has a free slot, and moves that task to the end of the round-robin order.
      */
+    // The caller holds the lock. The loop ends after the change.
+    @SuppressWarnings({"NonAtomicVolatileUpdate", "ModifyCollectionInEnhancedForLoop"})
     private @Nullable PoolJob poll() {
         for (Map.Entry<String, Deque<Runnable>> entry : queuesByTask.entrySet()) {
             String task = entry.getKey();

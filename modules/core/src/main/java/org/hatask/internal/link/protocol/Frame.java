@@ -43,6 +43,7 @@ public sealed interface Frame {
     record Result(long correlationId, byte[] json) implements CallResponse {}
 
     /** The task threw an exception. */
+    @SuppressWarnings("JavaLangClash") // Always written as Frame.Error.
     record Error(long correlationId, byte[] json) implements CallResponse {}
 
     /**

@@ -55,6 +55,7 @@ public final class FrameCodec {
      *
      * @throws IllegalArgumentException if a name is longer than the protocol allows
      */
+    @SuppressWarnings("EnumOrdinal") // The order of the constants is part of the wire protocol.
     public static byte[] encode(Frame frame) {
         FieldWriter out = new FieldWriter();
         if (frame instanceof Frame.Call call) {

@@ -47,6 +47,7 @@ public final class Handshake {
     public static final String HEADER = "Ha-Link-Handshake";
 
     /** The supported versions of the frame protocol, preferred version first. A change to the handshake needs a new subprotocol. */
+    @SuppressWarnings("MutablePublicArray") // Internal, and never modified.
     public static final byte[] VERSIONS = {1};
 
     /** The maximum size of an answer or a confirmation, in bytes. */

@@ -73,7 +73,7 @@ public final class ReactiveLinkServer implements WebFilter, Ordered {
         }
         ServerHttpResponse response = exchange.getResponse();
         HttpHeaders headers = request.getHeaders();
-        if (request.getMethod() != HttpMethod.GET || !hasToken(headers, HttpHeaders.UPGRADE, "websocket")) {
+        if (!HttpMethod.GET.equals(request.getMethod()) || !hasToken(headers, HttpHeaders.UPGRADE, "websocket")) {
             response.getHeaders().set(HttpHeaders.UPGRADE, "websocket");
             return refuse(response, HttpStatus.UPGRADE_REQUIRED);
         }

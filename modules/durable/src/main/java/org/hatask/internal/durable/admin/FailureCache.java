@@ -31,7 +31,7 @@ public final class FailureCache {
         return haltedKeys;
     }
 
-    /** @param orderedNames the names of the tasks whose failures halt their keys */
+    /** Reads the failures again. {@code orderedNames} names the tasks whose failures halt their keys. */
     public synchronized void refresh(TaskStore store, List<String> orderedNames) {
         Map<String, List<FailedRun>> byTask = store.failedRuns(TaskFailures.CAP).stream()
                 .sorted(FailedRun.OLDEST)

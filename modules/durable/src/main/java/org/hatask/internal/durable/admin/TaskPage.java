@@ -21,7 +21,7 @@ public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next
 
     private static final int READ_SIZE = 500;
 
-    /** @param list works like {@link TaskStore#list} */
+    /** Reads one page of matching tasks. {@code list} works like {@link TaskStore#list}. */
     public static TaskPage find(
             Function<TaskQuery, List<TaskRecord>> list,
             TaskFilter filter,

@@ -58,6 +58,7 @@ public final class ClusterLimits {
     }
 
     /** Returns the declared limits, ordered by name. A node that has dropped out of the cluster keeps the last limits. */
+    @SuppressWarnings("ReferenceEquality") // Every change replaces the view.
     public synchronized List<TaskLimit> declared() {
         ClusterView current = view.get();
         if (current != mergedView && current.isJoined()) {

@@ -2,6 +2,7 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.function.Consumer;
 import org.hatask.Misfire;
 import org.hatask.ScheduleMissedEvent;
@@ -41,7 +42,7 @@ record MissedRuns(Consumer<? super ScheduleMissedEvent> events) {
                 "Task {} missed its scheduled time {}: no node could start the run for {}. {}",
                 key.task(),
                 timetable.next().atZone(timetable.zone()),
-                Durations.format(Duration.between(startable, now).withNanos(0)),
+                Durations.format(Duration.between(startable, now).truncatedTo(ChronoUnit.SECONDS)),
                 misfire == Misfire.SKIP ? "The run is skipped" : start);
         events.accept(new ScheduleMissedEvent(key.task(), key.id(), timetable.next(), times, misfire));
         return misfire == Misfire.SKIP;

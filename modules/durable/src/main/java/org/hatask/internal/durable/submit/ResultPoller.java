@@ -112,6 +112,7 @@ public final class ResultPoller {
     }
 
     /** Reads the signalled tasks, and completes the futures of those that have finished. Any thread may call this method. */
+    @SuppressWarnings("ModifySourceCollectionInStream") // The set is concurrent.
     public void readSignalled() {
         List<String> ids = signalledIds.stream().filter(signalledIds::remove).toList();
         for (int from = 0; from < ids.size(); from += LOAD_BATCH_SIZE) {

@@ -69,12 +69,12 @@ public final class TransactionScope implements TransactionSynchronization {
      * The number of actions that existed at each savepoint. A savepoint that was set before the first action has no
      * entry.
      */
-    private final Map<Object, Integer> savepoints = new IdentityHashMap<>(2);
+    private final IdentityHashMap<Object, Integer> savepoints = new IdentityHashMap<>(2);
 
     /** The tasks that wait for the commit, by name and idempotency key. */
     private final Map<List<String>, TaskRecord> tasksByIdempotencyKey = new HashMap<>();
 
-    private final Map<Object, Object> valuesSinceSavepoint = new IdentityHashMap<>(2);
+    private final IdentityHashMap<Object, Object> valuesSinceSavepoint = new IdentityHashMap<>(2);
 
     private final List<Consumer<TransactionStatus>> lastWrites = new ArrayList<>();
 

@@ -35,6 +35,7 @@ public final class AwaitedTasks {
     }
 
     /** Registers the future of a durable task's result if the current thread runs a task, and returns the future. */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     public <T> CompletableFuture<T> register(String childId, CompletableFuture<T> result) {
         TaskContext.find().ifPresent(parent -> {
             waits.put(result, new Wait(parent.taskId(), childId));

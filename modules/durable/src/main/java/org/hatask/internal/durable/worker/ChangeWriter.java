@@ -97,6 +97,7 @@ final class ChangeWriter implements AutoCloseable {
         }
 
         /** Applies the step if the claim still holds. */
+        @SuppressWarnings("ReferenceEquality") // An unchanged task is the same object.
         TaskRecord applyTo(TaskRecord stored) {
             if (!stored.hasClaimOf(claimed.record())) {
                 return stored;

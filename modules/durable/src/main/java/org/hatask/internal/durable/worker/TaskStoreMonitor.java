@@ -3,6 +3,7 @@ package org.hatask.internal.durable.worker;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -52,7 +53,7 @@ public final class TaskStoreMonitor {
             log.info(
                     "The task store responds again after an outage of {}",
                     Durations.format(
-                            Duration.between(ended.since(), clock.instant()).withNanos(0)));
+                            Duration.between(ended.since(), clock.instant()).truncatedTo(ChronoUnit.SECONDS)));
         }
     }
 

@@ -173,6 +173,7 @@ public final class TaskSupervisor implements ClusterListener {
         return nanos - expiryPausedUntilNanos >= 0;
     }
 
+    @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The set is concurrent.
     private void releaseWorkers(Set<String> incarnations, boolean haveDied) {
         for (String incarnation : incarnations) {
             if (store.workers().releaseNode(incarnation, haveDied)) {

@@ -145,6 +145,8 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
 
         private final int sqlType;
         private final String postgreSqlType;
+
+        @SuppressWarnings("ImmutableEnumChecker") // The function has no state.
         private final IntFunction<Object[]> newArray;
 
         ColumnType(int sqlType, String postgreSqlType, IntFunction<Object[]> newArray) {

@@ -87,6 +87,7 @@ final class TaskInsertion {
     }
 
     /** Returns the stored task for each submitted task: the task itself, or the earlier task with its key. */
+    @SuppressWarnings("ReferenceEquality") // Of two equal tasks, only one owns the key.
     List<TaskRecord> write(SqlSession session) throws SQLException {
         Map<IdempotencyKey, TaskRecord> owners = firstByKey.isEmpty() ? Map.of() : acquireKeys(session);
         List<TaskRecord> stored = new ArrayList<>();

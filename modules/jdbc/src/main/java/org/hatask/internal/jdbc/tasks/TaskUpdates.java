@@ -158,6 +158,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     }
 
     /** Applies a rule to tasks in the given transaction. Skips corrupt rows, which the next read quarantines. */
+    @SuppressWarnings("ReferenceEquality") // An unchanged task is the same object.
     List<TaskChange> change(
             SqlSession session, Collection<String> ids, IfLocked ifLocked, UnaryOperator<TaskRecord> rule)
             throws SQLException {
