@@ -50,7 +50,7 @@ class ArchitectureTest {
                 Map.entry("masteronly", List.of("definition", "execute")),
                 Map.entry("link", List.of("definition", "execute", "health")),
                 Map.entry("balance", List.of("definition", "execute", "link")),
-                Map.entry("dispatch", List.of("definition", "execute", "health", "link", "balance")),
+                Map.entry("dispatch", List.of("definition", "context", "execute", "health", "link", "balance")),
                 Map.entry("intercept", List.of("definition", "context", "execute", "dispatch")),
                 Map.entry("lifecycle", List.of("definition", "execute", "health", "link", "masteronly")));
         mayUse.forEach((user, allowed) -> noClasses()
