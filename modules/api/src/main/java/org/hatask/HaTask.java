@@ -135,8 +135,8 @@ public @interface HaTask {
     String[] requires() default {};
 
     /**
-     * Configures further attempts after the method has thrown an exception or timed out. By default there are none. A method with
-     * retries should be idempotent.
+     * Configures further attempts after the method has thrown an exception or timed out. By default there are none, unless a
+     * stored task {@linkplain Retry loses its database connection}. A method with retries should be idempotent.
      *
      * <pre>
      * &#64;HaTask(retry = &#64;Retry(maxAttempts = 3, retryFor = IOException.class))

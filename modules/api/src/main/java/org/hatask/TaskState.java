@@ -9,7 +9,7 @@ public enum TaskState {
     PENDING,
     /** A node has claimed the task. The method is running or is about to be called. */
     RUNNING,
-    /** An attempt has failed, and the next one starts after a pause. */
+    /** An attempt has failed or {@linkplain SnoozeException snoozed}, and the next one starts after a pause. */
     RETRY_WAIT,
     /** The method has returned. This state is final. */
     SUCCEEDED,
