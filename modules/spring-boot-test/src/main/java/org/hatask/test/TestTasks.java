@@ -82,6 +82,7 @@ public final class TestTasks {
     /**
      * Runs one task after the other until none is due, including the tasks that are submitted meanwhile. Starts no schedule. If attempts
      * have failed, the first exception is then thrown unchanged, even a checked one, and the others are added as suppressed exceptions.
+     * A task that snoozes without a delay is due again at once.
      *
      * @return the task after each attempt, in the order of the starts
      * @throws IllegalStateException if the thread is in another transaction than that of a {@code @Transactional} test

@@ -1,10 +1,13 @@
 package org.hatask.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
+import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Nested;
@@ -41,6 +44,12 @@ class TestTasksTest {
     @EnableAutoConfiguration
     @EnableScheduling
     static class Nightly {
+        @Scheduled(cron = "0 0 1 * * *")
+        @HaTask(name = "snoozing")
+        public void snooze() {
+            throw new SnoozeException(Duration.ofHours(1));
+        }
+
         @Scheduled(cron = "0 0 2 * * *")
         @HaTask(name = "nightly")
         public void run() {
@@ -54,6 +63,11 @@ class TestTasksTest {
     @AutoConfigureTestTasks
     @DirtiesContext
     class WithoutATaskStore {
+        @Test
+        void aSnoozeIsNoFailure(@Autowired TestTasks tasks) {
+            assertThatNoException().isThrownBy(() -> tasks.runSchedule("snoozing"));
+        }
+
         @Test
         void aScheduleRuns(@Autowired TestTasks tasks) {
             assertThatThrownBy(() -> tasks.runSchedule("nightly"))

@@ -146,7 +146,7 @@ public final class ManualRuntime {
     private Optional<Throwable> runWithoutStore(TaskDefinition task, Instant time) {
         Outcome outcome =
                 new CoordinatedScheduler(List.of(), dependencies, InstantSource.fixed(time)).runOnce(task, time);
-        if (outcome instanceof Outcome.Succeeded) {
+        if (outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Snoozed) {
             return Optional.empty();
         }
         return Optional.of(

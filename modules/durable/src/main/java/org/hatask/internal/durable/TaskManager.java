@@ -93,9 +93,8 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     public ManualRuntime runManually() {
         // Tasks with equal times are ordered by their ids, so all ids must have the same length.
         lastId.set(Long.parseLong("100000", Character.MAX_RADIX));
-        ManualRuntime created = new ManualRuntime(this, dependencies);
-        manual = created;
-        return created;
+        manual = new ManualRuntime(this, dependencies);
+        return manual;
     }
 
     boolean isManual() {

@@ -46,6 +46,7 @@ public final class AwaitedTasks {
 
     /** Returns whether the task has an unfinished future of another task's result. */
     public boolean isWaiting(String taskId) {
+        waits.keySet().removeIf(CompletableFuture::isDone); // A future's callback may not have run yet.
         return waits.values().stream().anyMatch(wait -> wait.parentId().equals(taskId));
     }
 
