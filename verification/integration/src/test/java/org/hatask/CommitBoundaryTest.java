@@ -64,7 +64,7 @@ abstract class CommitBoundaryTest {
     private final String url;
 
     /** Never joins a transaction. */
-    private final JdbcTemplate outside;
+    final JdbcTemplate outside;
 
     private final AtomicBoolean first = new AtomicBoolean();
     private volatile String run;
@@ -365,11 +365,16 @@ abstract class CommitBoundaryTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 2})
     void aPageThatTheDatabaseHasLostIsRepeated(int lost) {
+        assertRepeatsLostPage(lost, () -> {});
+    }
+
+    void assertRepeatsLostPage(int lost, Runnable beforeLoss) {
         String id = submit("none", () -> {
             for (int page = nextPage(); page < 3; page++) {
                 int current = page;
                 inNewTransaction(() -> page(current));
                 if (page == lost && isFirst()) {
+                    beforeLoss.run();
                     outside.update("DELETE FROM effect WHERE run = ?", run);
                     outside.update(
                             "DELETE FROM ha_task_checkpoint WHERE id = ?",

@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -28,11 +29,13 @@ class ClaimReconcilerTest {
     private final H2Stores stores = new H2Stores();
 
     @Test
-    void aTaskThatFailsBecauseItsOutcomeWasNotStoredIsLoggedAsFailed(CapturedOutput output) {
+    void onlyTheTaskWhoseOutcomeWasNotStoredFailsAndIsLogged(CapturedOutput output) {
         TaskStore store = stores.open();
         TaskRecord running = TaskRecord.submitted("d1", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
-        store.submit(List.of(running));
+        TaskRecord neverStarted = TaskRecord.submitted("d2", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
+        store.submit(List.of(running, neverStarted));
         WorkerLease lease = mock();
         when(lease.worker()).thenReturn("w.1");
         ClaimedTask unrecorded = mock();
@@ -44,6 +47,7 @@ class ClaimReconcilerTest {
                 .reconcile();
 
         assertThat(output).contains("Durable task mail d1 is FAILED");
+        assertThat(store.find(List.of("d2"))).extracting(TaskRecord::state).containsExactly(TaskState.PENDING);
     }
 
     /** A transaction at REPEATABLE READ cannot store its success in a row that has changed since its snapshot. */
