@@ -88,10 +88,12 @@ class StoreFailoverTest {
                         primary.url()
                                 .replace(
                                         ":" + primary.port(), ":" + primary.port() + ",127.0.0.1:" + replica.port()))) {
+            // Claims wait only for the workers whose registration the replica has.
+            TaskStore store = nodes.bean("n1", TaskStore.class);
+            await().until(() -> store.workers().incarnations().size() == 2);
             // The lock delays the claims until the replica has the due tasks.
             try (Connection lock = primary.dataSource("").getConnection();
                     Statement statement = lock.createStatement()) {
-                TaskStore store = nodes.bean("n1", TaskStore.class);
                 NAMES.forEach(name -> store.pause("jobs." + name));
                 submit(nodes);
                 lock.setAutoCommit(false);
@@ -105,7 +107,7 @@ class StoreFailoverTest {
             replica.promote();
 
             assertThatOnlyTheOrderedTaskRestarts(nodes, replica);
-            assertThat(statuses(nodes)).anyMatch(status -> status.contains("store-went-back"));
+            await().untilAsserted(() -> assertThat(statuses(nodes)).anyMatch(status -> status.contains("store-went-back")));
         }
     }
 
@@ -118,6 +120,7 @@ class StoreFailoverTest {
 
             AutoCloseable frozen = database.freeze();
             try (frozen) {
+                await().until(() -> !RUNNING.contains("ordered"));
                 await().during(Duration.ofSeconds(30)).until(() -> RUNNING.equals(Set.of("plain", "once")));
             }
 
