@@ -107,7 +107,8 @@ class StoreFailoverTest {
             replica.promote();
 
             assertThatOnlyTheOrderedTaskRestarts(nodes, replica);
-            await().untilAsserted(() -> assertThat(statuses(nodes)).anyMatch(status -> status.contains("store-went-back")));
+            await().untilAsserted(
+                            () -> assertThat(statuses(nodes)).anyMatch(status -> status.contains("store-went-back")));
         }
     }
 

@@ -41,6 +41,15 @@ public enum Database {
         };
     }
 
+    /** Returns the SQL expression for the server's id. A PostgreSQL replica differs from its primary only in its start time. */
+    String serverId() {
+        return switch (this) {
+            case POSTGRESQL -> "CAST(EXTRACT(EPOCH FROM pg_postmaster_start_time()) * 1000000 AS int8)";
+            case MYSQL -> "@@server_id";
+            case H2, OTHER -> "0";
+        };
+    }
+
     public static Database of(Connection connection) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT);
         if (product.contains("mysql") || product.contains("mariadb")) {

@@ -17,6 +17,7 @@ import org.springframework.util.ConcurrentLruCache;
  * <li>{@code {h2 text}}, {@code {mysql text}}, {@code {postgresql text}}: the text in that database, and nothing in the
  * others.
  * <li>{@code {nowPlus millis}}: the component's timestamp {@code {now}} plus a number of milliseconds.
+ * <li>{@code {serverId}}: a number that differs between a database server and its replicas.
  * <li>{@code {index ready}}: after a table, forces the index whose name is the main table's name followed by {@code
  * _ready}. Otherwise the database may scan a table that is or was small, and lock other rows or wait for them.
  * PostgreSQL accepts no hints; the next three placeholders lead its planner to the index.
@@ -73,6 +74,7 @@ public final class SqlDialect {
             case "h2", "mysql", "postgresql" -> name.equalsIgnoreCase(database.name()) ? argument : "";
             case "index" -> "{h2 USE INDEX (%1$s)}{mysql FORCE INDEX (%1$s)}".formatted(indexPrefix + argument);
             case "nowPlus" -> database.plusMillis("{now}", argument);
+            case "serverId" -> database.serverId();
             case "filter" -> postgreSql ? "CASE WHEN " + argument + " THEN TRUE ELSE FALSE END" : argument;
             case "limit" -> postgreSql ? "LIMIT (SELECT " + argument + ")" : "LIMIT " + argument;
             case "first" -> {

@@ -327,10 +327,12 @@ CREATE TABLE IF NOT EXISTS ha_coordination (
 );
 
 -- One row per running node. The session expires at expires_at, by the database clock, unless the node renews the row.
+-- server_id is the database server on which that timeout runs.
 CREATE TABLE IF NOT EXISTS ha_coordination_session (
     id         BIGINT       NOT NULL PRIMARY KEY,
     cluster    VARCHAR(128) NOT NULL,
     node_id    VARCHAR(255) NOT NULL,
+    server_id  BIGINT       NOT NULL,
     expires_at TIMESTAMP(3) WITH TIME ZONE NOT NULL
 );
 

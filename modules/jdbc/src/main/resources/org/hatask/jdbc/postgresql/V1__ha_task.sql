@@ -337,10 +337,12 @@ CREATE TABLE IF NOT EXISTS ha_coordination (
 ) WITH (fillfactor = 50);
 
 -- One row per running node. The session expires at expires_at, by the database clock, unless the node renews the row.
+-- server_id is the database server on which that timeout runs.
 CREATE TABLE IF NOT EXISTS ha_coordination_session (
     id         BIGINT           NOT NULL PRIMARY KEY,
     cluster    TEXT COLLATE "C" NOT NULL,
     node_id    TEXT             NOT NULL,
+    server_id  BIGINT           NOT NULL,
     expires_at TIMESTAMPTZ(3)   NOT NULL
 ) WITH (fillfactor = 50);
 

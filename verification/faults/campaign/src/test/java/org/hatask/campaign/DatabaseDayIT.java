@@ -148,8 +148,6 @@ class DatabaseDayIT {
         }
 
         cluster.primary().kill();
-        // The guide requires one session timeout before the promotion of a replica that lags.
-        Polling.pause(Duration.ofSeconds(6));
         cluster.promote();
         cluster.rebuildReplica();
         awaitRecovery();

@@ -11,7 +11,7 @@ import org.hatask.internal.coordination.store.StoreContents;
  * cluster, with all coordination records and a <em>revision</em> that changes with them. The session table has one row
  * per <em>session</em>, which shows that a node is alive and expires unless the node renews it.
  *
- * <p>Every method runs one statement in auto-commit mode, so that a paused or stopped node never holds a row lock.
+ * <p>Every statement runs in auto-commit mode, so that a paused or stopped node never holds a row lock.
  */
 interface CoordinationTables {
 
@@ -22,7 +22,7 @@ interface CoordinationTables {
      * @param now the database's current time
      * @param sessions the sum of the ids of all sessions. Ids are random, so the sum changes when sessions are added or
      *     removed
-     * @param expired the number of expired sessions
+     * @param expired the number of sessions that have expired or come from another database server
      */
     record VersionProbe(long revision, Instant heartbeatAt, Instant now, long sessions, int expired) {}
 
@@ -55,6 +55,8 @@ interface CoordinationTables {
 
     /**
      * Deletes all expired sessions. A session that is renewed late, but before any node runs this statement, survives.
+     * A session from another database server first gets a full timeout on this server, because a promoted replica may
+     * lack the latest renewals.
      */
     void deleteExpiredSessions() throws SQLException;
 

@@ -36,7 +36,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     /** Queries that fail unless the tables have the expected columns. */
     private static final List<String> PROBES = List.of(
             "SELECT cluster, revision, signed_at, records FROM {clusters}",
-            "SELECT id, cluster, node_id, expires_at FROM {sessions}");
+            "SELECT id, cluster, node_id, server_id, expires_at FROM {sessions}");
 
     private final ConnectionQuota pool;
     private final JdbcCoordinationSettings settings;
@@ -117,7 +117,7 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     public Optional<VersionProbe> probeVersion() throws SQLException {
         String sql = """
                 SELECT c.revision, c.signed_at, {now} AS read_at, COALESCE(SUM(s.id), 0),
-                       COALESCE(SUM(CASE WHEN s.expires_at <= {now} THEN 1 ELSE 0 END), 0)
+                       COALESCE(SUM(CASE WHEN s.expires_at <= {now} OR s.server_id <> {serverId} THEN 1 ELSE 0 END), 0)
                 FROM {clusters} c LEFT JOIN {sessions} s ON s.cluster = c.cluster
                 WHERE c.cluster = :cluster GROUP BY c.revision, c.signed_at
                 """;
@@ -184,9 +184,11 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     @Override
     public void openSession(long session) throws SQLException {
         long timeout = settings.sessionTimeout().toMillis();
-        update(
-                "INSERT INTO {sessions} (id, cluster, node_id, expires_at) VALUES (:session, :cluster, :node, {nowPlus :timeout})",
-                Map.of("session", session, "node", settings.nodeId(), "timeout", timeout));
+        String sql = """
+                INSERT INTO {sessions} (id, cluster, node_id, server_id, expires_at)
+                VALUES (:session, :cluster, :node, {serverId}, {nowPlus :timeout})
+                """;
+        update(sql, Map.of("session", session, "node", settings.nodeId(), "timeout", timeout));
     }
 
     @Override
@@ -198,7 +200,14 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
 
     @Override
     public void deleteExpiredSessions() throws SQLException {
-        update("DELETE FROM {sessions} WHERE cluster = :cluster AND expires_at <= {now}", Map.of());
+        String adopt = """
+                UPDATE {sessions} SET server_id = {serverId}, expires_at = GREATEST(expires_at, {nowPlus :timeout})
+                WHERE cluster = :cluster AND server_id <> {serverId}
+                """;
+        tryUpdate(adopt, Map.of("timeout", settings.sessionTimeout().toMillis()));
+        update(
+                "DELETE FROM {sessions} WHERE cluster = :cluster AND server_id = {serverId} AND expires_at <= {now}",
+                Map.of());
     }
 
     @Override

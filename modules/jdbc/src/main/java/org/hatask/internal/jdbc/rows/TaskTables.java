@@ -29,10 +29,6 @@ public final class TaskTables {
 
     private static final Pattern MARIADB_VERSION = Pattern.compile("(\\d+)\\.(\\d+)\\.\\d+(-\\d+)?-MariaDB");
 
-    /** A PostgreSQL replica has the identifiers of its primary, but its own start time. H2 has no replicas. */
-    private static final String SERVER_ID =
-            "{postgresql CAST(EXTRACT(EPOCH FROM pg_postmaster_start_time()) * 1000000 AS int8)}{mysql @@server_id}{h2 0}";
-
     /** The worker is active, and all active workers have confirmed their claims on this server. */
     private static final String WORKER_MAY_CLAIM = """
             (SELECT COUNT(CASE WHEN w.id = :worker THEN 1 END) > 0 AND COUNT(CASE WHEN w.server_id <> {serverId} THEN 1 END) = 0
@@ -64,7 +60,6 @@ public final class TaskTables {
                         Map.entry("checkpoints", table + "_checkpoint"),
                         Map.entry("progress", table + "_progress"),
                         Map.entry("workers", settings.prefix() + "worker"),
-                        Map.entry("serverId", SERVER_ID),
                         Map.entry("workerMayClaim", WORKER_MAY_CLAIM),
                         Map.entry("control", settings.prefix() + "control"),
                         Map.entry("lanes", table + "_lane"),

@@ -33,7 +33,8 @@ class ClaimReconcilerTest {
         TaskStore store = stores.open();
         TaskRecord running = TaskRecord.submitted("d1", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
-        TaskRecord neverStarted = TaskRecord.submitted("d2", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
+        TaskRecord neverStarted = TaskRecord.submitted(
+                        "d2", "mail", "[]", store.now(), "n1", null, Duration.ZERO, null, 1)
                 .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN);
         store.submit(List.of(running, neverStarted));
         WorkerLease lease = mock();

@@ -143,6 +143,24 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         close(a);
     }
 
+    @Test
+    void aSessionFromAnotherServerGetsOneFullTimeout() throws Exception {
+        sessionTimeout = Duration.ofHours(1);
+        String expire = "UPDATE ha_coordination_session SET expires_at = '2020-01-01 00:00:00' WHERE id = 1";
+        try (JdbcCoordinationTables master = new JdbcCoordinationTables(dataSource(), settings("master", "ha_"))) {
+            master.openSession(1);
+            jdbc.update(expire);
+            jdbc.update("UPDATE ha_coordination_session SET server_id = server_id + 1 WHERE id = 1");
+
+            CoordinationStore starting = connect("a");
+            assertThat(master.sessions()).contains(1L);
+
+            jdbc.update(expire);
+            read(starting, starting.paths().root());
+            assertThat(master.sessions()).doesNotContain(1L);
+        }
+    }
+
     private static boolean takes(StoreSession session, String path) {
         session.write(List.of(StoreWrite.createEphemeral(path, text("")))).join();
         StoreRecord found = session.read(List.of(path)).join().recordAt(0);
