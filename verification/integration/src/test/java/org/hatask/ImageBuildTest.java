@@ -117,6 +117,14 @@ class ImageBuildTest {
         assertThat(home).isEmptyDirectory();
     }
 
+    @Test
+    void aTrainingRunCreatesNoComponentOfAColdStandby() {
+        JavaProcess training = run(application(TRAINING)
+                .arguments("--ha.topology=primary-backup", "--ha.standby=cold", "--feed.reachable=false"));
+
+        assertThat(training.exitStatus()).as(training.logTail()).isZero();
+    }
+
     private static JavaProcess.Builder application(String... options) {
         return jvm(ImageApplication.class.getName())
                 .options(options)

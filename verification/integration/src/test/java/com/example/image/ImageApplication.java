@@ -5,6 +5,7 @@ import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.TaskContext;
 import org.hatask.spi.JdbcFence;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
@@ -12,6 +13,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.event.EventListener;
 import org.springframework.stereotype.Component;
+import org.springframework.util.Assert;
 
 /** An application with a durable task, a fence and a component, which exits as soon as it has started. */
 @SpringBootApplication
@@ -23,7 +25,8 @@ public class ImageApplication {
 
     @Bean
     @MasterOnly(group = "feeds")
-    public Feed feed() {
+    public Feed feed(@Value("${feed.reachable:true}") boolean reachable) {
+        Assert.state(reachable, "The feed is unreachable");
         return new Feed();
     }
 
