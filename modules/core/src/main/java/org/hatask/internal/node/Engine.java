@@ -53,7 +53,6 @@ import org.hatask.spi.TaskMigration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.boot.ssl.SslBundles;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
@@ -117,9 +116,12 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         invoker = new TaskInvoker(beans, callers.context());
         submissionCheck = new SubmissionCheck(beans, callers.context());
         TaskObserver observer = newObserver();
-        executor = newExecutor(observer, tests);
-
         health = newHealth();
+        // Links in memory load no certificates, because these may not exist where tests run.
+        LinkTls tls = network == null ? LinkTls.of(settings.sslBundle(), context) : new LinkTls();
+
+        // The executor starts a thread, so the steps that the application can make fail come first.
+        executor = newExecutor(observer, tests);
         watchdog = new StuckTaskWatchdog(
                 executor,
                 () -> self().id(),
@@ -127,7 +129,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 this::isReplaceable,
                 cluster.election()::preferOtherNodes);
         memoryPort = network == null ? null : new MemoryPort(network);
-        transport = newTransport();
+        transport = newTransport(tls);
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
 
@@ -212,7 +214,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                         && cluster.election().mastership().isHeld());
     }
 
-    private LinkTransport newTransport() {
+    private LinkTransport newTransport(LinkTls tls) {
         TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
         Supplier<NodeReport> report = () -> HealthReports.own(executor, watchdog.state())
                 .withEpoch(cluster.election().mastership().heldEpoch());
@@ -220,9 +222,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
             return new LinkTransport(
                     cluster.name(), this::self, keys, codec, receiver, report, settings.link(), memoryPort);
         }
-        // Loaded only here, because the configured certificates may not exist where tests run.
-        SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
-        LinkTls tls = LinkTls.of(settings.sslBundle(), bundles, context.getEnvironment());
         return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), tls);
     }
 

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
-import org.springframework.core.env.Environment;
+import org.springframework.context.ApplicationContext;
 
 /**
  * Supplies the TLS settings of outgoing links, which are this node's connections to other nodes:
@@ -21,13 +21,14 @@ final class LinkTls implements Supplier<ClientTls> {
 
     private volatile ClientTls currentSettings = ClientTls.platformDefault();
 
-    static LinkTls of(@Nullable String bundle, @Nullable SslBundles bundles, Environment environment) {
+    static LinkTls of(@Nullable String bundle, ApplicationContext context) {
+        SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
         LinkTls tls = new LinkTls();
         if (bundle != null && !bundle.isBlank()) {
             tls.useBundle(bundle, bundles, true);
             return tls;
         }
-        ServerTls server = ServerTls.of(environment);
+        ServerTls server = ServerTls.of(context.getEnvironment());
         String serverBundle = server == null ? null : server.bundleName();
         if (serverBundle != null) {
             tls.useBundle(serverBundle, bundles, false);
