@@ -166,7 +166,10 @@ final class StateField {
             int index = find(fields, json.currentName(), expected);
             json.nextToken();
             if (index < 0) {
-                hasSkippedValue |= !json.hasToken(JsonToken.VALUE_NULL);
+                if (!json.hasToken(JsonToken.VALUE_NULL)) {
+                    hasSkippedValue = true;
+                    in.recordDropped(json.currentName());
+                }
                 in.skip();
             } else {
                 consumer.accept(index, fields.get(index).read(in));
@@ -174,9 +177,13 @@ final class StateField {
                 stored.set(index);
             }
         }
-        for (int i = 0; hasSkippedValue && i < fields.size(); i++) {
+        for (int i = stored.nextClearBit(0); i < fields.size(); i = stored.nextClearBit(i + 1)) {
             // The writer may omit the fields of a library's exception, and they differ between versions of the library.
-            if (!stored.get(i) && !in.isLibraryData(fields.get(i).declaringClass())) {
+            if (in.isLibraryData(fields.get(i).declaringClass())) {
+                continue;
+            }
+            in.recordMissing(fields.get(i).name());
+            if (hasSkippedValue) {
                 throw new ValueCodecException("is missing, while the data has a field that the class lacks")
                         .prependPath(fields.get(i).name());
             }

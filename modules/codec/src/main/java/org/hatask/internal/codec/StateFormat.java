@@ -365,6 +365,7 @@ public final class StateFormat {
             JsonParser parser = reader.json();
             startValues(parser);
             BitSet found = new BitSet();
+            List<Integer> renamed = new ArrayList<>();
             for (int place = 0; !parser.nextValue().isStructEnd(); place++) {
                 String name = parser.currentName();
                 int index = name == null ? place : indexOf(name, place, json);
@@ -372,6 +373,9 @@ public final class StateFormat {
                     requireWellFormed(!found.get(index));
                     found.set(index);
                     values[index] = readValue(reader, index);
+                    if (name != null && !name.equals(names[index]) && values[index] != null) {
+                        renamed.add(place);
+                    }
                 } else if (name == null || !parser.hasToken(JsonToken.VALUE_NULL)) {
                     String label = name != null && name.matches("\\w{1,100}") ? name : "value " + (place + 1);
                     throw new ValueCodecException(label + " is not declared and would be lost");
@@ -383,7 +387,32 @@ public final class StateFormat {
                         && parameters.acceptsNull().test(i))) {
                     throw new ValueCodecException(names[i] + " is missing and cannot be null");
                 }
+                for (int place : renamed) {
+                    if (parameters.areNamed() && fits(json, place, positions[i])) {
+                        throw new ValueCodecException(
+                                "a renamed argument fits both " + names[place] + " and " + names[i]);
+                    }
+                }
+                reader.recordMissing(names[i]);
                 values[i] = positions[i].declared().raw() == Optional.class ? Optional.empty() : null;
+            }
+            reader.requireNoMovedField();
+        }
+
+        /** Returns whether the stored value at this place can be read as the position's type. */
+        private boolean fits(byte[] json, int place, ValuePosition position) throws IOException {
+            StateReader reader = new StateReader(factory, json, allowed, null);
+            try (JsonParser parser = reader.json()) {
+                startValues(parser);
+                for (int i = 0; i < place; i++) {
+                    parser.nextValue();
+                    reader.skip();
+                }
+                parser.nextValue();
+                reader.readValue(position);
+                return true;
+            } catch (ValueCodecException e) {
+                return false;
             }
         }
 

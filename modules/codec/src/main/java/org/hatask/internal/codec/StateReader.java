@@ -75,6 +75,9 @@ final class StateReader {
 
     private final Set<Integer> rereadNumbers = new HashSet<>();
 
+    private final Set<String> droppedNames = new HashSet<>();
+    private final Set<String> missingNames = new HashSet<>();
+
     /** The numbers of the open objects. An object is open if it exists but its fields are still being read. */
     private final BitSet openObjects = new BitSet();
 
@@ -364,6 +367,24 @@ final class StateReader {
     }
 
     // Unknown fields
+
+    /** Records a stored field that has a value, but is not declared. */
+    void recordDropped(String name) {
+        droppedNames.add(name);
+    }
+
+    /** Records a declared field or parameter that was not stored. */
+    void recordMissing(String name) {
+        missingNames.add(name);
+    }
+
+    void requireNoMovedField() throws ValueCodecException {
+        for (String name : missingNames) {
+            if (droppedNames.contains(name)) {
+                throw new ValueCodecException(name + " is missing, while a field of that name would be lost elsewhere");
+            }
+        }
+    }
 
     /** Skips the current value, but records its structures and type names, because later input may refer to them. */
     void skip() throws IOException {

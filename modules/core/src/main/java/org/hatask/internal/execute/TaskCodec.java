@@ -54,6 +54,7 @@ public class TaskCodec {
     private final StateFormat format;
     private final Iterable<TaskMigration> migrations;
     private final Set<String> tasksWithLostExceptions = ConcurrentHashMap.newKeySet();
+    private final Set<String> tasksWithFailedMigrations = ConcurrentHashMap.newKeySet();
     private final Map<String, TaskFormats> formats = new ConcurrentHashMap<>();
 
     /** The formats for the values of one task, which are created once. */
@@ -134,7 +135,13 @@ public class TaskCodec {
             } catch (ValueCodecException remaining) {
                 throw unreadable(task, kind, remaining.getMessage(), remaining);
             } catch (RuntimeException failure) {
-                // The message of the failure may contain data.
+                if (tasksWithFailedMigrations.add(task)) {
+                    log.warn(
+                            "A TaskMigration failed for task {}. This is logged once for each task name",
+                            task,
+                            failure);
+                }
+                // The message of the failure may contain data, which the status must not show.
                 String type = failure.getClass().getName();
                 throw unreadable(task, kind, e.getMessage() + ", and the migration threw " + type, failure);
             }

@@ -22,8 +22,11 @@ import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.spi.TaskMigration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Writes values for one declaration of a task and reads them for another, as the store and a direct call do. */
 class ChangedValuesTest {
@@ -33,6 +36,14 @@ class ChangedValuesTest {
     record Cost(long cents) {}
 
     record Amount(long value) {}
+
+    record Street(String street) {}
+
+    record Address(String street, String city) {}
+
+    record Letter(String city, Street to) {}
+
+    record Parcel(Address to) {}
 
     static class Versions {
         @HaTask
@@ -68,6 +79,27 @@ class ChangedValuesTest {
 
         @HaTask
         public void any(Object value) {}
+
+        @HaTask
+        public void mail(String email) {}
+
+        @HaTask
+        public void tenantMail(String tenant, String address) {}
+
+        @HaTask
+        public void countedMail(String address, Integer copies) {}
+
+        @HaTask
+        public void renamedAndNoted(long source, long target, String note) {}
+
+        @HaTask
+        public void letter(Letter item) {}
+
+        @HaTask
+        public void parcel(Parcel item) {}
+
+        @HaTask
+        public void street(Street to, String city) {}
     }
 
     private final List<TaskMigration> migrations = new ArrayList<>();
@@ -77,6 +109,42 @@ class ChangedValuesTest {
     void parametersAreMatchedByNameAndThenByPosition() {
         assertThat(call("move", "swapped", 1L, 2L)).containsExactly(2L, 1L);
         assertThat(call("move", "renamed", 1L, 2L)).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void aRenamedArgumentMustNotFitANewParameterToo() {
+        assertThat(call("mail", "countedMail", "a@b")).containsExactly("a@b", null);
+        assertThat(call("move", "renamedAndNoted", 1L, 2L)).containsExactly(1L, 2L, null);
+        assertThat(read("tenantMail", "{'email':null}")).containsExactly(null, null);
+        assertThat(read("tenantMail", "{'tenant':'a'}")).containsExactly("a", null);
+        assertThat(read("tenantMail", "['a']")).containsExactly("a", null);
+        assertUnreadable(() -> call("mail", "tenantMail", "s3cret"), "fits both tenant and address");
+
+        migrate(stored -> stored.put("address", stored.remove("email")));
+        assertThat(call("mail", "tenantMail", "a@b")).containsExactly(null, "a@b");
+    }
+
+    @Test
+    void aFieldThatMovedToAnotherObjectIsUnreadable() {
+        assertUnreadable(() -> call("letter", "parcel", new Letter("s3cret", new Street("a"))), "city is missing");
+        assertUnreadable(() -> call("parcel", "letter", new Parcel(new Address("a", "s3cret"))), "city is missing");
+    }
+
+    @Test
+    void aFieldThatMovedToAParameterNeedsAMigration() {
+        String json = "{'to':{'street':'a','city':'Rome'}}";
+        assertUnreadable(() -> read("street", json), "city is missing");
+
+        migrate(stored -> stored.put("city", ((Map<?, ?>) stored.get("to")).get("city")));
+        assertThat(read("street", json)).containsExactly(new Street("a"), "Rome");
+    }
+
+    @Test
+    void aDroppedFieldIsNoMoveIfItIsNullOrHasAnotherName() {
+        Parcel parcel = new Parcel(new Address("a", null));
+
+        assertThat(call("letter", "parcel", new Letter(null, new Street("a")))).containsExactly(parcel);
+        assertThat(read("parcel", "{'item':{'weight':1,'to':{'street':'a'}}}")).containsExactly(parcel);
     }
 
     @Test
@@ -155,13 +223,15 @@ class ChangedValuesTest {
     }
 
     @Test
-    void aFailingMigrationAffectsOnlyUnreadableValues() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aFailingMigrationAffectsOnlyUnreadableValues(CapturedOutput log) {
         migrate(stored -> {
             throw new IllegalStateException("s3cret");
         });
 
         assertThat(call("move", "move", 1L, 2L)).containsExactly(1L, 2L);
         assertUnreadable(() -> call("move", "flagged", 1L, 2L), "threw java.lang.IllegalStateException");
+        assertThat(log).contains("IllegalStateException: s3cret", "TaskCodec.migrate(");
     }
 
     @Test
