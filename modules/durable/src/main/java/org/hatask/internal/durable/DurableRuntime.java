@@ -233,7 +233,13 @@ final class DurableRuntime {
 
     private void onResult(TaskRecord task) {
         batches.onChanged(task);
-        results.notifyWaiters(task);
+        if (results.notifyWaiters(task)) {
+            if (isManual) {
+                results.readSignalled();
+            } else {
+                signalledResultsJob.runSoon();
+            }
+        }
         schedules.onChanged(task);
         worker.signalIfFinished(task);
     }

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.submit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -22,8 +23,8 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 
 /**
- * Completes futures when durable tasks finish. A task that finishes on this node is reported immediately, and a task that another node
- * signals as finished is read immediately. For all other tasks the store is polled in batches:
+ * Completes futures when durable tasks finish. A task that succeeds or is cancelled on this node is reported immediately. A task that
+ * fails here, or that another node signals as finished, is read immediately. For all other tasks the store is polled in batches:
  * ten times a second during the first ten seconds of a wait, and then once a second. Thread-safe, but only one thread at
  * a time may call {@link #poll}.
  */
@@ -81,13 +82,35 @@ public final class ResultPoller {
         return future;
     }
 
-    /** Completes the futures of this task if the task has finished. */
-    public void notifyWaiters(TaskRecord record) {
-        if (hasFinished(record)) {
-            waitsByTaskId
-                    .getOrDefault(record.id(), List.of())
-                    .forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
+    /**
+     * Completes the futures of this task if the task has finished. A failure only counts as a signal, because a retry and a new wait may
+     * have followed it already. Returns whether {@link #readSignalled} should follow.
+     */
+    public boolean notifyWaiters(TaskRecord record) {
+        if (record.allowsRetry()) {
+            return onSignal(record.id());
         }
+        completeIfFinished(record, currentWaits(record.id()));
+        return false;
+    }
+
+    private List<ResultWait> currentWaits(String taskId) {
+        return List.copyOf(waitsByTaskId.getOrDefault(taskId, List.of()));
+    }
+
+    private void completeIfFinished(TaskRecord record, List<ResultWait> waits) {
+        if (hasFinished(record)) {
+            waits.forEach(wait -> notifyWaiters(wait, future -> future.complete(record)));
+        }
+    }
+
+    /** Reads the tasks for the waits that began before the read. A later wait may follow a retry that the read did not see. */
+    private List<TaskRecord> readAndNotify(List<String> ids) {
+        Map<String, List<ResultWait>> waits = new HashMap<>();
+        ids.forEach(id -> waits.put(id, currentWaits(id)));
+        List<TaskRecord> tasks = store.find(ids);
+        tasks.forEach(task -> completeIfFinished(task, waits.getOrDefault(task.id(), List.of())));
+        return tasks;
     }
 
     public static boolean hasFinished(TaskRecord record) {
@@ -106,7 +129,7 @@ public final class ResultPoller {
         }
     }
 
-    /** Records that another node has signalled the task as finished. Returns whether {@link #readSignalled} should follow. */
+    /** Records that the task may have finished. Returns whether {@link #readSignalled} should follow. */
     public boolean onSignal(String taskId) {
         return waitsByTaskId.containsKey(taskId) && signalledIds.add(taskId);
     }
@@ -116,8 +139,7 @@ public final class ResultPoller {
     public void readSignalled() {
         List<String> ids = signalledIds.stream().filter(signalledIds::remove).toList();
         for (int from = 0; from < ids.size(); from += LOAD_BATCH_SIZE) {
-            store.find(ids.subList(from, Math.min(ids.size(), from + LOAD_BATCH_SIZE)))
-                    .forEach(this::notifyWaiters);
+            readAndNotify(ids.subList(from, Math.min(ids.size(), from + LOAD_BATCH_SIZE)));
         }
     }
 
@@ -160,10 +182,7 @@ public final class ResultPoller {
         for (int from = 0; from < finished.size(); from += LOAD_BATCH_SIZE) {
             Set<String> missing =
                     new HashSet<>(finished.subList(from, Math.min(finished.size(), from + LOAD_BATCH_SIZE)));
-            for (TaskRecord task : store.find(List.copyOf(missing))) {
-                missing.remove(task.id());
-                notifyWaiters(task);
-            }
+            readAndNotify(List.copyOf(missing)).forEach(task -> missing.remove(task.id()));
             // The summary existed, so a missing record was deleted or is unreadable. Waiting longer would not help.
             missing.forEach(id -> waitsByTaskId.getOrDefault(id, List.of()).forEach(wait -> fail(wait, id)));
         }

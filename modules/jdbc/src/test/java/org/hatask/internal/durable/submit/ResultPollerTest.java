@@ -2,6 +2,7 @@ package org.hatask.internal.durable.submit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaException;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.TestWrites;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
@@ -48,6 +50,50 @@ class ResultPollerTest {
         callbacks.forEach(Runnable::run);
         assertThat(first).isCompletedWithValueMatching(end -> end.id().equals("t"));
         assertThat(second).isCompleted();
+    }
+
+    private TaskRecord submitFailed(String id) {
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.EXPIRED, "too late", null);
+        TaskRecord failed = Transitions.failWithoutAttempt(submit(id), store.now(), failure);
+        TestWrites.write(store, failed);
+        return failed;
+    }
+
+    @Test
+    void aLateNotificationOfAFailureDoesNotEndAWaitThatFollowsTheRetry() {
+        TaskRecord failed = submitFailed("t");
+        TestWrites.write(store, Transitions.retry(failed, store.now()));
+        CompletableFuture<TaskRecord> afterRetry = watch.register("t");
+
+        watch.notifyWaiters(failed);
+        watch.readSignalled();
+
+        callbacks.forEach(Runnable::run);
+        assertThat(afterRetry).isNotDone();
+    }
+
+    @Test
+    void aSlowReadOfAFailureEndsOnlyTheWaitsThatPrecedeIt() {
+        TaskRecord failed = submitFailed("t");
+        CompletableFuture<Void> read = new CompletableFuture<>();
+        TaskStore observed = (TaskStore) Proxy.newProxyInstance(
+                TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
+                    Object answer = method.invoke(store, arguments);
+                    read.complete(null);
+                    return answer;
+                });
+        ResultPoller poller = new ResultPoller(observed, Runnable::run, nanos::get);
+        CompletableFuture<TaskRecord> beforeRetry = poller.register("t");
+        CompletableFuture<TaskRecord> afterRetry = read.thenCompose(ignored -> {
+            TestWrites.write(store, Transitions.retry(failed, store.now()));
+            return poller.register("t");
+        });
+
+        poller.onSignal("t");
+        poller.readSignalled();
+
+        assertThat(beforeRetry).isCompleted();
+        assertThat(afterRetry).isNotDone();
     }
 
     @Test
