@@ -16,9 +16,9 @@ class LinkageTest {
     void allReferencedClassesAndMembersExist() throws IOException {
         Set<String> missing = Linkage.missing(System.getProperty("java.class.path"));
 
-        // These tests run without Kotlin, which only one class may use. OtherVersionsIT checks that class with Kotlin.
-        missing.removeIf(
-                reference -> reference.matches("kotlinx?\\.\\S+, in org/hatask/internal/definition/Coroutines(\\$1)?"));
+        // These tests run without Kotlin, which only two classes may use. OtherVersionsIT checks them with Kotlin.
+        missing.removeIf(reference -> reference.matches(
+                "kotlinx?\\.\\S+, in org/hatask/internal/definition/(Coroutines(\\$1)?|KotlinFunctions\\$Reflection)"));
         assertThat(missing).isEmpty();
     }
 }
