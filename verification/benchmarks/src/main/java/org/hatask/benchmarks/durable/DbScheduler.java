@@ -49,6 +49,16 @@ final class DbScheduler implements DurableContender {
             .replace("BYTEA", "BLOB")
             .replace("TIMESTAMP WITH TIME ZONE", "TIMESTAMP(6)");
 
+    /**
+     * Keeps the table from being empty when PostgreSQL analyzes it. The plan for an empty table repeats the subquery of a claim for each
+     * row, which makes db-scheduler several times slower.
+     */
+    private static final String LATER_TASKS = """
+            INSERT INTO scheduled_tasks (task_name, task_instance, execution_time, picked, version)
+            SELECT 'work', 'later-' || number, now() + INTERVAL '30 days', FALSE, 1 FROM generate_series(1, 10000) number;
+            ANALYZE scheduled_tasks
+            """;
+
     private final Database database;
 
     private final OneTimeTask<String> task =
@@ -76,6 +86,7 @@ final class DbScheduler implements DurableContender {
             jdbc.execute("SET GLOBAL transaction_isolation = 'READ-COMMITTED'");
         } else {
             jdbc.execute(POSTGRESQL_TABLE);
+            jdbc.execute(LATER_TASKS);
             Database.preferIndexScans(jdbc);
         }
     }
@@ -128,7 +139,7 @@ final class DbScheduler implements DurableContender {
 
             @Override
             boolean hasUnfinished() {
-                return exists("SELECT 1 FROM scheduled_tasks");
+                return exists("SELECT 1 FROM scheduled_tasks WHERE execution_time < now() + INTERVAL '1' DAY");
             }
         };
     }

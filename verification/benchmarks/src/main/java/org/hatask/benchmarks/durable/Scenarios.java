@@ -31,7 +31,7 @@ final class Scenarios {
     static final List<String> NAMES =
             Stream.concat(COLD.stream(), WARM.stream()).toList();
 
-    private static final int WARM_UP_BURST_MILLIS = 500;
+    private static final int WARM_UP_BURST_MILLIS = 2000;
     private static final Duration WARM_COMPILER_CPU_PER_TASK = Duration.ofNanos(5000);
     private static final int FIRST_MINUTE_INTERVALS = 4;
     private static final int UNMEASURED_LATENCY_TASKS = 10;
@@ -160,7 +160,7 @@ final class Scenarios {
         }
     }
 
-    /** Alternates between load and pauses for the JIT compilers, until they have almost no work or the time is over. */
+    /** Alternates between the loads, until the JIT compilers have almost no work or the time is over. */
     private void warmUp(Deployment deployment) throws Exception {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(settings.warmUpSeconds());
         boolean isWarm = deployment.loads().isEmpty();
@@ -169,7 +169,6 @@ final class Scenarios {
             long startedBefore = deployment.log().started();
             for (Load load : deployment.loads()) {
                 deployment.submitFor(WARM_UP_BURST_MILLIS, load);
-                deployment.awaitCompilersIdle(Duration.ofSeconds(1));
             }
             Duration negligible =
                     WARM_COMPILER_CPU_PER_TASK.multipliedBy(deployment.log().started() - startedBefore);
