@@ -7,7 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -17,7 +19,7 @@ import org.hatask.spi.StoreUnavailableException;
 
 /**
  * Inserts the tasks that several threads submit concurrently with one statement and one commit, because the commit is
- * the main cost of a small insert. A submission never waits for a group to fill, and never returns before its commit.
+ * the main cost of a small insert. A submission never returns before its commit.
  * If the node crashes, only unconfirmed submissions are lost.
  *
  * <p>Thread-safe. The thread that removes a submission from the queue owns the submission. This is the writer thread
@@ -34,6 +36,12 @@ final class GroupCommit {
      * main cost.
      */
     private static final int MAX_GROUPED_LENGTH = 8192;
+
+    /**
+     * For how long after a commit the next group waits for the threads of that commit. Threads that submit in a loop would otherwise form
+     * two groups that take turns.
+     */
+    private static final long COMMIT_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
     private final UnaryOperator<List<TaskRecord>> insert;
     private final AtomicInteger activeSubmitters = new AtomicInteger();
@@ -99,11 +107,20 @@ final class GroupCommit {
         try {
             List<TaskRecord> stored =
                     insert.apply(group.stream().map(Submission::task).toList());
+            int expected = waitingSubmissions.size() + group.size();
             for (int i = 0; i < group.size(); i++) {
                 group.get(i).stored().complete(stored.get(i));
             }
+            awaitSubmissions(expected);
         } catch (RuntimeException | Error e) {
             group.forEach(submission -> submission.stored().completeExceptionally(e));
+        }
+    }
+
+    private void awaitSubmissions(int expected) {
+        long end = System.nanoTime() + COMMIT_DELAY_NANOS;
+        while (waitingSubmissions.size() < expected && System.nanoTime() - end < 0) {
+            LockSupport.parkNanos(COMMIT_DELAY_NANOS / 10);
         }
     }
 }
