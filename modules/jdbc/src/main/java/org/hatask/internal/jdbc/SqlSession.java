@@ -58,15 +58,19 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
         return dialect.database();
     }
 
-    /** Runs a query and maps each row. */
+    /** Runs a query, or several in PostgreSQL, and maps each row. */
     public <T> List<T> query(String template, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper)
             throws SQLException {
         return withStatement(template, parameters, statement -> {
             List<T> mapped = new ArrayList<>();
-            try (ResultSet rows = statement.executeQuery()) {
-                while (rows.next()) {
-                    mapped.add(mapper.run(rows));
+            boolean isQuery = statement.execute();
+            while (isQuery || statement.getUpdateCount() >= 0) {
+                try (ResultSet rows = statement.getResultSet()) {
+                    while (isQuery && rows.next()) {
+                        mapped.add(mapper.run(rows));
+                    }
                 }
+                isQuery = statement.getMoreResults();
             }
             return mapped;
         });

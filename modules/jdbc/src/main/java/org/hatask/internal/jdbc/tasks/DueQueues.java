@@ -21,10 +21,20 @@ import org.hatask.internal.jdbc.SqlTimes;
 final class DueQueues {
 
     /**
+     * Precedes a PostgreSQL statement in the same round trip, and lasts until the end of its transaction. The statistics of a queue are
+     * always outdated. After a burst, PostgreSQL would plan each claim anew, or even compile it, which takes a hundred times as long as
+     * the claim itself.
+     */
+    static final String PLANNER_SETTINGS = """
+            SELECT WHERE CONCAT(set_config('plan_cache_mode', 'force_generic_plan', TRUE),
+                                set_config('enable_seqscan', 'off', TRUE), set_config('jit', 'off', TRUE)) = '';
+            """;
+
+    /**
      * The start of a PostgreSQL statement. Defines {@code heads}, with one row for each queue of the names in the array {@code tasks}, and
      * one row without {@code due_at} for each name.
      */
-    static final String WITH_HEADS_IN_POSTGRESQL = """
+    static final String WITH_HEADS_IN_POSTGRESQL = PLANNER_SETTINGS + """
             WITH RECURSIVE heads AS (
                 SELECT task, FALSE AS keyed, -2147483648 AS priority, CAST(NULL AS timestamptz(3)) AS due_at
                 FROM unnest((SELECT CAST(:tasks AS text[]))) w (task)

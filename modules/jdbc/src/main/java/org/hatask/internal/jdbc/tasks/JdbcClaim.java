@@ -80,8 +80,8 @@ final class JdbcClaim {
 
     /**
      * Reads the ranks and their three windows lazily, and locks only the rows that are claimed. {@code
-     * ctid} is the physical address of a row. The subqueries around parameters and the outer limits steer the planner,
-     * like {@code {first}} in {@link SqlDialect}.
+     * ctid} is the physical address of a row. The subqueries around parameters steer the planner,
+     * like {@code {limit}} in {@link SqlDialect}.
      */
     private static final String CLAIM_FROM_HEADS = """
             , ranges AS (
@@ -103,17 +103,15 @@ final class JdbcClaim {
             WHERE id = ANY (ARRAY(
                 SELECT l.id FROM unnest(ARRAY(SELECT DISTINCT rank FROM ranges ORDER BY rank DESC)) g (rank), LATERAL (
                     WITH oldest AS (
-                        SELECT * FROM ranges w, LATERAL (SELECT * FROM ({range} LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r
+                        SELECT * FROM ranges w, LATERAL ({range} LIMIT (SELECT n FROM asked)) r
                         WHERE w.rank = g.rank),
                     -- The ranges that may have more tasks than their first window.
                     filled AS (
                         SELECT task, left_millis, keyed, priority, rank, first_at, last_at FROM oldest
                         GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING COUNT(*) = (SELECT n FROM asked))
                     (SELECT * FROM oldest ORDER BY due_at)
-                    UNION ALL (SELECT * FROM filled w, LATERAL (
-                        SELECT * FROM ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) f LIMIT {skipped}) r)
-                    UNION ALL (SELECT * FROM filled w, LATERAL (
-                        SELECT * FROM ({range} DESC LIMIT (SELECT n FROM asked)) f LIMIT {estimate}) r)
+                    UNION ALL (SELECT * FROM filled w, LATERAL ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) r)
+                    UNION ALL (SELECT * FROM filled w, LATERAL ({range} DESC LIMIT (SELECT n FROM asked)) r)
                 ) c, LATERAL (SELECT id FROM {tasks} t WHERE ctid = c.row_id AND {filter {claimable}} FOR UPDATE SKIP LOCKED) l
                 LIMIT (SELECT n FROM asked)))
             RETURNING {columns}, worker_id, running_attempt
@@ -126,7 +124,7 @@ final class JdbcClaim {
     private static final String CLAIM_IN_POSTGRESQL = DueQueues.WITH_HEADS_IN_POSTGRESQL + CLAIM_FROM_HEADS;
 
     /** Takes the heads from the {@link ClaimPositions} instead of searching for them. */
-    private static final String RESUME_IN_POSTGRESQL = """
+    private static final String RESUME_IN_POSTGRESQL = DueQueues.PLANNER_SETTINGS + """
             WITH heads AS (
                 SELECT * FROM unnest((SELECT CAST(:startTasks AS text[])), (SELECT CAST(:startKeyed AS bool[])),
                                      (SELECT CAST(:startPriorities AS int4[])), (SELECT CAST(:startTimes AS timestamptz[])))
@@ -222,11 +220,6 @@ final class JdbcClaim {
     }
 
     private TaskRows claimInOneStatement(SqlSession session) throws SQLException {
-        // The planner must see this limit. A power of ten gives one statement text for all usual sizes.
-        long estimate = 100;
-        while (estimate < request.atMost()) {
-            estimate *= 10;
-        }
         Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
         Map<String, Object> parameters = parameters(
                 request,
@@ -247,8 +240,7 @@ final class JdbcClaim {
         parameters.put(
                 "startTimes", starts.stream().map(ClaimPositions.Start::dueAt).toArray(Instant[]::new));
         String sql = starts.isEmpty() ? CLAIM_IN_POSTGRESQL : RESUME_IN_POSTGRESQL;
-        return new TaskRows(session, connections.encryptedColumns())
-                .select(sql.replace("{estimate}", Long.toString(estimate)), parameters);
+        return new TaskRows(session, connections.encryptedColumns()).select(sql, parameters);
     }
 
     private String[] newAttempts(UnaryOperator<TaskAttempt> change) {

@@ -120,13 +120,7 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
     /** Returns whether the statement returns a row. */
     private static boolean matches(SqlSession session, String sql, Map<String, ?> parameters) throws SQLException {
         SqlSession caching = new SqlSession(session.connection(), session.dialect(), session.timeoutSeconds(), true);
-        return caching.withStatement(sql, parameters, statement -> {
-            boolean hasRows = statement.execute();
-            while (!hasRows && statement.getUpdateCount() >= 0) {
-                hasRows = statement.getMoreResults();
-            }
-            return statement.getResultSet().next();
-        });
+        return !caching.query(sql, parameters, row -> true).isEmpty();
     }
 
     private boolean write(SqlCallback<SqlSession, Boolean> work) {

@@ -303,6 +303,39 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    void afterABurstClaimsAreNeitherPlannedAgainNorCompiled() {
+        register("w.1");
+        jdbc.execute("""
+                CREATE OR REPLACE FUNCTION refuse_jit() RETURNS trigger LANGUAGE plpgsql
+                AS 'BEGIN ASSERT NOT current_setting(''jit'')::bool; RETURN NULL; END';
+                CREATE TRIGGER refuse_jit BEFORE UPDATE ON ha_task EXECUTE FUNCTION refuse_jit()
+                """);
+        RecordingDataSource recording = new RecordingDataSource(dataSource());
+        try (HikariDataSource recorded = newPool(recording)) {
+            JdbcTaskStore store = open(recorded, settings());
+            store.submit(IntStream.range(0, 3000)
+                    .mapToObj(i -> task("mail").build(store))
+                    .toList());
+            IntStream.range(0, 20).forEach(i -> assertThat(store.claim(request("w.1", ALL, 5)))
+                    .hasSize(5));
+
+            List<JdbcTemplate> sessions = recording.connections.stream()
+                    .map(connection -> new JdbcTemplate(new SingleConnectionDataSource(connection, true)))
+                    .toList();
+            String plans = "SELECT custom_plans FROM pg_prepared_statements WHERE statement LIKE '%SKIP LOCKED%'";
+            assertThat(sessions)
+                    .flatMap(session -> session.queryForList(plans, Long.class))
+                    .containsOnly(0L);
+            assertThat(sessions)
+                    .as("the settings end with the claim")
+                    .map(session -> session.queryForObject("SHOW plan_cache_mode", String.class))
+                    .containsOnly("auto");
+        } finally {
+            jdbc.execute("DROP FUNCTION refuse_jit CASCADE");
+        }
+    }
+
+    @Test
     void aConnectionOfTheApplicationKeepsNoPlanOfAQuery() {
         transaction.executeWithoutResult(status -> {
             IntStream.range(0, 20)
