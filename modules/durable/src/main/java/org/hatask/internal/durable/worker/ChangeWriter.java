@@ -15,6 +15,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.JournalStore.Entry;
@@ -49,6 +50,9 @@ final class ChangeWriter implements AutoCloseable {
     /** How often the writer tries to change a locked row. */
     private static final Duration LOCKED_DELAY = Duration.ofMillis(50);
 
+    /** How long a batch waits for further changes that are expected. */
+    private static final Duration LINGER = Duration.ofMillis(5);
+
     enum WriteResult {
         WRITTEN,
         /** The claim has ended, or the writer has stopped. */
@@ -64,6 +68,7 @@ final class ChangeWriter implements AutoCloseable {
 
     private final TaskStore store;
     private final TaskChanges writer;
+    private final BooleanSupplier expectsMore;
     private final Thread thread;
     private final AtomicReference<WriterState> state = new AtomicReference<>(WriterState.OPEN);
 
@@ -108,9 +113,11 @@ final class ChangeWriter implements AutoCloseable {
         }
     }
 
-    ChangeWriter(TaskStore store, TaskChanges writer, String name) {
+    /** @param expectsMore whether further changes will probably follow at once */
+    ChangeWriter(TaskChanges writer, BooleanSupplier expectsMore, String name) {
         this.writer = writer;
-        this.store = store;
+        this.store = writer.store();
+        this.expectsMore = expectsMore;
         this.thread = EngineThreads.create(name, this::run);
         thread.start();
     }
@@ -164,6 +171,9 @@ final class ChangeWriter implements AutoCloseable {
 
     /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
     private void writeNextBatch() throws InterruptedException {
+        if (expectsMore.getAsBoolean() && !pendingChanges.isEmpty()) {
+            LockSupport.parkNanos(LINGER.toNanos());
+        }
         Map<String, PendingChange> batch = nextBatch();
         if (batch.isEmpty()) {
             wakeUps.tryAcquire(

@@ -48,7 +48,7 @@ final class ClaimedTasks {
     private static final int MAX_PREFETCH = 100;
 
     /** A node prefetches as many tasks as it has recently started and finished within this time. */
-    private static final Duration PREFETCH_WINDOW = Duration.ofMillis(50);
+    private static final Duration PREFETCH_WINDOW = Duration.ofMillis(100);
 
     private static final int STARTS_KEPT = 10_000;
 
@@ -296,6 +296,15 @@ final class ClaimedTasks {
         }
         int recent = count(lastFinished, name);
         return recent < Math.max(MIN_PREFETCH, startableCount(name)) ? 0 : recent;
+    }
+
+    /** Returns whether this node executes a stream of very short tasks. */
+    synchronized boolean isBusy() {
+        return lastFinished.size() > MAX_PREFETCH / 5;
+    }
+
+    synchronized boolean hasWaitingTasks() {
+        return !waiting.isEmpty();
     }
 
     /** Stops counting the finished tasks that have started too long ago. */

@@ -225,7 +225,9 @@ public final class TaskWorker {
         if (ResultPoller.hasFinished(task)) {
             boolean awaited =
                     registry.find(task.task()).filter(TaskDefinition::async).isPresent();
-            signals.signalFinished(task.id(), task.submittedBy(), awaited);
+            if (awaited || !claimedTasks.isBusy()) {
+                signals.signalFinished(task.id(), task.submittedBy(), awaited);
+            }
         }
     }
 

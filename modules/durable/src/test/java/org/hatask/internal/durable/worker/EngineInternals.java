@@ -41,7 +41,7 @@ public final class EngineInternals {
             throws Exception {
         ClaimedTask claimed =
                 new ClaimedTask(running.lease().worker(), mock(TaskDefinition.class), running, 0, 0, List.of());
-        try (ChangeWriter writer = new ChangeWriter(store, writer(store), "ha-durable-writer")) {
+        try (ChangeWriter writer = new ChangeWriter(writer(store), () -> false, "ha-durable-writer")) {
             assertThat(writer.change(claimed, change::apply).get(30, TimeUnit.SECONDS))
                     .isEqualTo(ChangeWriter.WriteResult.WRITTEN);
         }

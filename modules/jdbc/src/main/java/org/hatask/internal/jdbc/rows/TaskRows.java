@@ -4,6 +4,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -55,6 +56,9 @@ public final class TaskRows {
     private final EncryptedColumns encryptedColumns;
     private final List<TaskRecord> tasks = new ArrayList<>();
     private final List<CorruptRow> corrupt = new ArrayList<>();
+
+    /** The rows of one claim have equal running attempts, which are parsed once. */
+    private final Map<String, List<TaskAttempt>> runningAttempts = new HashMap<>();
 
     /** A row that cannot be read and is not yet quarantined. */
     public record CorruptRow(String id, long claimNo, String task, String state, String reason) {
@@ -220,12 +224,12 @@ public final class TaskRows {
     }
 
     /** Reads the attempt that the claim has written. The column is not encrypted, so it must not supply a message. */
-    private static @Nullable TaskAttempt runningAttempt(ResultSet row) throws SQLException {
+    private @Nullable TaskAttempt runningAttempt(ResultSet row) throws SQLException {
         String json = row.getString("running_attempt");
         return json == null
                 ? null
                 : require(
-                        attempts(json).stream()
+                        runningAttempts.computeIfAbsent(json, TaskRows::attempts).stream()
                                 .findFirst()
                                 .filter(attempt -> attempt.end() == null && attempt.error() == null),
                         "its running attempt");

@@ -47,7 +47,7 @@ class ChangeWriterTest {
     private final TaskStore store = stores.open();
     private final FlakyStore flaky = new FlakyStore(store);
     private final ChangeWriter writer =
-            new ChangeWriter(flaky.store(), EngineInternals.writer(flaky.store()), "ha-durable-writer");
+            new ChangeWriter(EngineInternals.writer(flaky.store()), () -> false, "ha-durable-writer");
 
     @BeforeEach
     void register() {
@@ -222,7 +222,7 @@ class ChangeWriterTest {
         TaskStore observed = Mockito.spy(store);
         CompletableFuture<Void> writing = new CompletableFuture<>();
         CompletableFuture<Void> proceed = new CompletableFuture<>();
-        try (ChangeWriter batching = new ChangeWriter(observed, EngineInternals.writer(observed), "batching")) {
+        try (ChangeWriter batching = new ChangeWriter(EngineInternals.writer(observed), () -> false, "batching")) {
             batching.change(claimed("first"), record -> {
                 writing.complete(null);
                 proceed.join();
@@ -315,7 +315,7 @@ class ChangeWriterTest {
                 });
         ClaimedTask claimed = claimed("a");
 
-        try (ChangeWriter interrupted = new ChangeWriter(gone, EngineInternals.writer(gone), "interrupted")) {
+        try (ChangeWriter interrupted = new ChangeWriter(EngineInternals.writer(gone), () -> false, "interrupted")) {
             assertThat(get(interrupted.change(claimed, record -> Transitions.withProgress(record, "started"))))
                     .isEqualTo(WriteResult.TOO_LATE);
         }
