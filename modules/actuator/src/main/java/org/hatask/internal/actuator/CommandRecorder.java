@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Writes the commands for tasks, schedules, batches, limits and groups to the history and the log. A command is recorded before it runs, so
- * that it is in the history even if this node dies meanwhile. Thread-safe.
+ * that it leaves a trace even if this node dies meanwhile. During a coordination outage, that trace is only in the log. Thread-safe.
  *
  * @param hidesKeys whether the task store is encrypted, which the history is not
  */
@@ -62,7 +62,7 @@ record CommandRecorder(CommandHandler history, ClusterState cluster, boolean hid
 
     /** Runs the command, and returns its response. */
     <T> T run(SectionCommand command, Supplier<T> execution) {
-        history.record(command).join();
+        logAndStore(command);
         SectionCommand ended = command.withResult(CommandResult.FAILED, null, null);
         try {
             T response = execution.get();
@@ -72,17 +72,21 @@ record CommandRecorder(CommandHandler history, ClusterState cluster, boolean hid
             ended = command.withResult(CommandResult.REFUSED, 0L, null);
             throw e;
         } finally {
-            log.info(
-                    "Operator {} requested {} of {} {}: {}{}{}",
-                    ended.by(),
-                    ended.kind(),
-                    ended.section(),
-                    ended.parameters(),
-                    ended.result(),
-                    ended.count() == null ? "" : ", " + ended.count() + " changed",
-                    ended.why() == null ? "" : ". Reason: " + ended.why());
-            history.record(ended).join();
+            logAndStore(ended);
         }
+    }
+
+    private void logAndStore(SectionCommand command) {
+        log.info(
+                "Operator {} requested {} of {} {}: {}{}{}",
+                command.by(),
+                command.kind(),
+                command.section(),
+                command.parameters(),
+                command.result(),
+                command.count() == null ? "" : ", " + command.count() + " changed",
+                command.why() == null ? "" : ". Reason: " + command.why());
+        history.record(command).join();
     }
 
     private static SectionCommand withResponse(SectionCommand command, Object response) {

@@ -7,6 +7,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.cluster.ClusterState;
@@ -296,18 +297,21 @@ public final class StoreCommandHandler implements CommandHandler {
     }
 
     private void storeEntries() {
+        readCommands(this::writeEntries, () -> loop.schedule(RETRY_PAUSE, this::storeEntries));
+    }
+
+    private void readCommands(BiConsumer<StoreSession, OperatorCommands> onRead, Runnable onFailure) {
         StoreSession session = store.session();
-        Runnable retry = () -> loop.schedule(RETRY_PAUSE, this::storeEntries);
         if (session == null) {
-            retry.run();
+            onFailure.run();
         } else {
             loop.onResult(
                     read(session),
-                    read -> read.ifPresentOrElse(stored -> storeEntries(session, stored.commands()), retry));
+                    read -> read.ifPresentOrElse(stored -> onRead.accept(session, stored.commands()), onFailure));
         }
     }
 
-    private void storeEntries(StoreSession session, OperatorCommands stored) {
+    private void writeEntries(StoreSession session, OperatorCommands stored) {
         // An empty record may have lost its drains and its appointment, which this write must not make final.
         OperatorCommands next = stored.withVersion(0).equals(OperatorCommands.NONE)
                 ? state.view().commands().withVersion(stored.version())
@@ -406,18 +410,8 @@ public final class StoreCommandHandler implements CommandHandler {
 
     /** Applies the change to the current content of the record. Logs a warning if all tries fail. */
     private void update(UnaryOperator<OperatorCommands> change, int tries) {
-        loop.execute(() -> {
-            StoreSession session = store.session();
-            if (session == null) {
-                updateLater(change, tries);
-            } else {
-                loop.onResult(
-                        read(session),
-                        read -> read.ifPresentOrElse(
-                                stored -> write(session, stored.commands(), change, tries),
-                                () -> updateLater(change, tries)));
-            }
-        });
+        loop.execute(() -> readCommands(
+                (session, stored) -> write(session, stored, change, tries), () -> updateLater(change, tries)));
     }
 
     private void write(
