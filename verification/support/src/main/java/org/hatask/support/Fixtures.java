@@ -1,6 +1,9 @@
 package org.hatask.support;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,6 +53,13 @@ public final class Fixtures {
             contents.add(Files.readAllBytes(file));
         }
         return contents;
+    }
+
+    /** Asserts that each version wrote the same text as this version, so that old and new nodes understand each other. */
+    public static void assertUnchanged(String name, String current) throws IOException {
+        for (byte[] recorded : ofEachVersion(name, current.getBytes(StandardCharsets.UTF_8))) {
+            assertThat(current).as(name).isEqualTo(new String(recorded, StandardCharsets.UTF_8));
+        }
     }
 
     /** Returns the path of a fixture of the version in the POM, and creates its folder. */

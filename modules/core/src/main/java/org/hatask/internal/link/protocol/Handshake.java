@@ -127,7 +127,7 @@ public final class Handshake {
         private final byte[] versions;
         private final Node target;
         private final HandshakeState noise;
-        private final KeyPair ephemeralKeys = X25519.generate();
+        private final KeyPair ephemeralKeys;
         private final String greeting;
 
         /** Starts a handshake in which this node authenticates with {@code key}. */
@@ -137,6 +137,11 @@ public final class Handshake {
 
         /** Starts a handshake that offers the given protocol versions, preferred version first. */
         public Dialler(byte[] versions, byte[] key, String cluster, Node self, Node target) {
+            this(versions, key, cluster, self, target, X25519.generate());
+        }
+
+        Dialler(byte[] versions, byte[] key, String cluster, Node self, Node target, KeyPair ephemeralKeys) {
+            this.ephemeralKeys = ephemeralKeys;
             this.versions = versions.clone();
             this.target = target;
             String address = target.uri().toString();
@@ -193,7 +198,7 @@ public final class Handshake {
         private final ByteBuffer id;
         /**
          * The ciphers for the dialler's and for the acceptor's messages, in that order. Null until
-         * {@link #createAnswer}.
+         * {@link #createAnswer()}.
          */
         private CipherState @Nullable [] ciphers;
 
@@ -288,8 +293,12 @@ public final class Handshake {
         }
 
         public byte[] createAnswer() throws FailedException {
+            return createAnswer(X25519.generate());
+        }
+
+        byte[] createAnswer(KeyPair ephemeralKeys) throws FailedException {
             try {
-                byte[] answer = noise.writeSecond(X25519.generate(), new byte[] {version, (byte) (encrypted ? 1 : 0)});
+                byte[] answer = noise.writeSecond(ephemeralKeys, new byte[] {version, (byte) (encrypted ? 1 : 0)});
                 ciphers = noise.split();
                 return answer;
             } catch (GeneralSecurityException e) {

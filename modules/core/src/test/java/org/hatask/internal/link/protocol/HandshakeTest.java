@@ -6,8 +6,14 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.spec.NamedParameterSpec;
+import java.security.spec.X509EncodedKeySpec;
+import java.security.spec.XECPrivateKeySpec;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
 import org.hatask.internal.cluster.Node;
@@ -65,6 +71,33 @@ class HandshakeTest {
                             .createAnswer())
                     .hasSize(HandshakeState.OVERHEAD + 2);
         }
+    }
+
+    @Test
+    @Tag(Fixtures.TAG)
+    void theAnswerAndTheConfirmationOfEachVersionAreUnchanged() throws Exception {
+        KeyPair diallerKeys = fixedKeys(1, "MCowBQYDK2VuAyEApOCSkrZRwni5dyxWn1+puxPZBrRqtoyd+dwrRAn4ogk=");
+        KeyPair acceptorKeys = fixedKeys(2, "MCowBQYDK2VuAyEAzo060cy2M+x7cMF4FKXHbs0CloUFDTRHRboFhw5YfVk=");
+        Node target = aNode("b", "b1").at(ADDRESS).build();
+        Dialler dialler = new Dialler(new byte[] {1}, KEY, "c", aNode("a", "a1").build(), target, diallerKeys);
+        Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY), "c", target, false);
+
+        byte[] answer = acceptor.createAnswer(acceptorKeys);
+        Fixtures.assertUnchanged("wire/answer.hex", HexFormat.of().formatHex(answer));
+        Dialler.VerifiedAnswer there = dialler.verifyAnswer(wrap(answer));
+        Fixtures.assertUnchanged("wire/confirmation.hex", HexFormat.of().formatHex(there.confirmation()));
+
+        assertUnderstandEachOther(there.agreement(), acceptor.verifyConfirmation(wrap(there.confirmation())));
+    }
+
+    /** Returns the pair of a private key that repeats one byte, and its public key. */
+    private static KeyPair fixedKeys(int privateByte, String publicKey) throws Exception {
+        byte[] privateKey = new byte[X25519.LENGTH];
+        Arrays.fill(privateKey, (byte) privateByte);
+        KeyFactory factory = KeyFactory.getInstance("X25519");
+        return new KeyPair(
+                factory.generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(publicKey))),
+                factory.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, privateKey)));
     }
 
     @Test
