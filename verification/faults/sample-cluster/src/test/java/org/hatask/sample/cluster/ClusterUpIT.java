@@ -30,11 +30,11 @@ class ClusterUpIT {
         Ports ports = ProcessTest.freePorts();
         Path run = directory.resolve("run/port-" + ports.base());
         try (JavaProcess up = ProcessTest.tool("up", directory)
-                .arguments("--idle")
                 .environment(Map.of("BASE_PORT", Integer.toString(ports.base())))
                 .start()) {
             up.await("it shows its addresses", TIMEOUT, () -> up.log().contains("Ctrl-C stops the cluster."));
             assertThat(up.log()).contains(uri(ports, 0) + "/ha");
+            up.await("the visitors have booked a trade", TIMEOUT, () -> countTrades(uri(ports, 0)) > 0);
             sendCommand(run, "kill n2");
             up.await("it reports the exit of n2", TIMEOUT, () -> up.log().contains("n2 exited with status 137"));
             sendCommand(run, "start n2");
@@ -54,10 +54,9 @@ class ClusterUpIT {
                         .isZero();
             }
             for (int i = 0; i < Ports.NODES; i++) {
-                DeskClient.Response report = client.report(uri(ports, i));
-                assertThat(report.isOk())
-                        .as("%s answered %s", uri(ports, i), report)
-                        .isTrue();
+                URI node = uri(ports, i);
+                long before = await().atMost(TIMEOUT).until(() -> countTrades(node), trades -> trades > 0);
+                up.await(node + " reports further trades", TIMEOUT, () -> countTrades(node) > before);
             }
             assertThat(children).allMatch(ProcessHandle::isAlive);
 
@@ -68,7 +67,7 @@ class ClusterUpIT {
             assertThat(run).doesNotExist();
             ports.requireFree();
             // Asserts on lines, because a build log can cut off a long message before the offending line.
-            assertThat(up.log().lines().filter(line -> line.contains("No such process") || line.contains("Exception")))
+            assertThat(up.log().lines().filter(ClusterUpIT::isUnexpected))
                     .as("exceptions in %s", up.logFile())
                     .isEmpty();
             assertThat(up.log()).endsWith("==== Stopping the cluster\n");
@@ -90,6 +89,21 @@ class ClusterUpIT {
         } catch (IOException e) {
             return false;
         }
+    }
+
+    /** Returns the number of all trades in the node's report, or 0 if there is no report. */
+    private long countTrades(URI node) {
+        try {
+            return client.report(node).body().path("trades").asLong();
+        } catch (IOException e) {
+            return 0;
+        }
+    }
+
+    /** A node may name the exception of a task that the kill has hit, but must not print a stack trace. */
+    private static boolean isUnexpected(String line) {
+        boolean isFromNode = line.matches("n\\d \\| .*");
+        return line.contains("No such process") || line.contains(isFromNode ? "\tat " : "Exception");
     }
 
     private static URI uri(Ports ports, int node) {
