@@ -34,7 +34,7 @@ public final class Reachability {
     private static final int MAX_PUBLISHED = 4;
 
     /** Starts a line of the report that names an incarnation whose key this node has refused. */
-    private static final String REFUSED_KEY = "refused-key ";
+    static final String REFUSED_KEY = "refused-key ";
 
     private final ClusterState cluster;
     private final LinkTransport transport;

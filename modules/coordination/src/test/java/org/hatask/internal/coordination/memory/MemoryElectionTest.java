@@ -1,13 +1,18 @@
 package org.hatask.internal.coordination.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.List;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.hatask.support.Fixtures;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 
 class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
@@ -62,5 +67,20 @@ class MemoryElectionTest extends MasterElectionConformanceTest<ElectionNode> {
     protected void depose(ElectionNode master, ElectionNode other) {
         assertThat(other.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
                 .isIn(StoreResponse.ResultCode.DONE, StoreResponse.ResultCode.MISSING);
+    }
+
+    @Test
+    @Tag(Fixtures.TAG)
+    void theWitnessOfADeadMasterIsTheSameInEachVersion() throws Exception {
+        startAsMaster("n1");
+        ElectionNode n2 = start("n2");
+        start("n3");
+        // With three members, one witness is not enough, so its record stays.
+        await().until(() -> n2.memberIds().size() == 3 && n2.state.view().master() != null);
+
+        n2.election().reportMasterDead(n2.state.view().master());
+
+        List<String> names = await().until(() -> n2.names(paths.gone()), found -> !found.isEmpty());
+        Fixtures.assertUnchanged("coordination/gone.txt", paths.gone() + "/" + names.get(0));
     }
 }
