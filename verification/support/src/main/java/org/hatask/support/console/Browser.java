@@ -161,7 +161,9 @@ public final class Browser implements AutoCloseable {
     public void submit(String selector) {
         int before = loads.get();
         evaluate("document.querySelector(" + quoted(selector) + ").submit()");
-        await().until(() -> loads.get() > before);
+        await().untilAsserted(() -> assertThat(loads.get())
+                .as("loaded pages, with the errors %s", errors())
+                .isGreaterThan(before));
     }
 
     /** Reloads the page and waits until loading is complete. */
