@@ -109,8 +109,10 @@ final class DurableTaskCommands {
 
     private StepResponse delete(String id) {
         TaskRecord task = find(id);
-        return new StepResponse(
-                "The task is deleted.", orConflict(() -> manager.deletion().delete(task)), 0, null, null);
+        return orConflict(() -> {
+            manager.delete(task);
+            return new StepResponse("The task is deleted.", 1, 0, null, null);
+        });
     }
 
     private TaskResponse cancelOrRetry(String verb, String id) {

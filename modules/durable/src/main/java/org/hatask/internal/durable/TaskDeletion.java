@@ -6,61 +6,26 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.hatask.BatchStatus;
-import org.hatask.internal.durable.admin.BulkChange;
-import org.hatask.internal.durable.admin.TaskPage;
 import org.hatask.internal.durable.batch.Batches;
-import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.schedule.Schedules;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Deletes finished tasks for an operator, unless a batch or an ordered key still depends on them. Thread-safe.
- *
- * @param refreshFailures removes the errors of deleted tasks from this node's status. Other nodes refresh periodically
- */
-public record TaskDeletion(
-        TaskStore store,
-        Batches batches,
-        Schedules schedules,
-        Predicate<TaskRecord> haltsKey,
-        Runnable refreshFailures) {
+/** Deletes finished tasks for an operator, unless a batch or an ordered key still depends on them. Thread-safe. */
+record TaskDeletion(TaskStore store, Batches batches, Schedules schedules, Predicate<TaskRecord> haltsKey) {
 
-    private static final int WRITE_SIZE = 50;
-
-    /**
-     * Deletes one task, and returns the number of deleted tasks.
-     *
-     * @throws IllegalStateException if the task must stay; the message names the remedy
-     */
-    public int delete(TaskRecord task) {
+    void delete(TaskRecord task) {
         if (deleteAllowed(List.of(task)) == 0) {
             String refusal = findRefusal(task, batches.find(task.id()).orElse(null));
             throw new IllegalStateException(
                     Objects.requireNonNullElse(refusal, "The task has changed meanwhile. Try again."));
         }
-        refreshFailures.run();
-        return 1;
     }
 
-    /** Executes one step for many tasks, as {@link BulkChange} does. */
-    public BulkChange.Result deleteAll(TaskPage page) {
-        long deadlineNanos = System.nanoTime() + BulkChange.MAX_TIME.toNanos();
-        List<TaskRecord> tasks = page.tasks();
-        int deleted = 0;
-        for (int from = 0; from < tasks.size(); from += WRITE_SIZE) {
-            if (from > 0 && System.nanoTime() - deadlineNanos >= 0) {
-                return new BulkChange.Result(deleted, from - deleted, TaskQuery.Position.of(tasks.get(from - 1)));
-            }
-            deleted += deleteAllowed(tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE)));
-        }
-        refreshFailures.run();
-        return new BulkChange.Result(deleted, tasks.size() - deleted, page.next());
-    }
-
-    private int deleteAllowed(List<TaskRecord> tasks) {
+    /** Deletes those of a few tasks that need not stay, and returns their number. */
+    int deleteAllowed(List<TaskRecord> tasks) {
         Map<String, BatchStatus> started =
                 batches.findByParents(tasks.stream().map(TaskRecord::id).toList());
         List<String> ids = new ArrayList<>();

@@ -364,25 +364,31 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     /** Executes one step of a command for all tasks that the filter matches. */
     public BulkChange.Result changeAll(
             BulkChange.Action action, TaskFilter filter, TaskQuery.@Nullable Position after) {
-        if (action == BulkChange.Action.DELETE) {
-            return deletion().deleteAll(search(filter, after, BulkChange.MAX_TASKS));
-        }
-        BulkChange.Result result = new BulkChange(
-                        store(),
-                        filter.and(task -> allows(action, task)),
-                        task -> apply(action, task),
-                        task -> action == BulkChange.Action.RETRY && task.batch() != null,
-                        (id, rule) -> write(action, id, rule),
-                        this::onChanged)
-                .run(search(filter, after, BulkChange.MAX_TASKS), System::nanoTime);
+        TaskPage page = search(filter, after, BulkChange.MAX_TASKS);
+        BulkChange.Result result = action == BulkChange.Action.DELETE
+                ? BulkChange.writeInChunks(page, System::nanoTime, deletion()::deleteAllowed)
+                : new BulkChange(
+                                store(),
+                                filter.and(task -> allows(action, task)),
+                                task -> apply(action, task),
+                                task -> action == BulkChange.Action.RETRY && task.batch() != null,
+                                (id, rule) -> write(action, id, rule),
+                                this::onChanged)
+                        .run(page, System::nanoTime);
         if (result.next() == null) {
             refreshFailures();
         }
         return result;
     }
 
-    public TaskDeletion deletion() {
-        return new TaskDeletion(store(), batches(), schedules(), this::haltsKey, this::refreshFailures);
+    /** Deletes a finished task. Throws {@link IllegalStateException} with the remedy if the task must stay. */
+    public void delete(TaskRecord task) {
+        deletion().delete(task);
+        refreshFailures();
+    }
+
+    private TaskDeletion deletion() {
+        return new TaskDeletion(store(), batches(), schedules(), this::haltsKey);
     }
 
     /** Returns the time of the store's clock. */

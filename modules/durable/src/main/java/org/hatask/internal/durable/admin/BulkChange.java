@@ -10,6 +10,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -29,7 +30,7 @@ public final class BulkChange {
     public static final int MAX_TASKS = 1000;
 
     /** A step ends after this time, because one change may need several transactions. */
-    public static final Duration MAX_TIME = Duration.ofSeconds(2);
+    static final Duration MAX_TIME = Duration.ofSeconds(2);
 
     /** Few tasks are changed together, because a task must be loaded with its arguments and result before a change. */
     private static final int WRITE_SIZE = 16;
@@ -80,25 +81,43 @@ public final class BulkChange {
         this.onChanged = onChanged;
     }
 
-    public Result run(TaskPage page, LongSupplier nanoTime) {
+    /**
+     * Passes the tasks of a page to {@code write}, a few at a time, until the time of the step is over.
+     *
+     * @param write returns how many of the tasks it has changed; the others count as conflicts
+     */
+    public static Result writeInChunks(TaskPage page, LongSupplier nanoTime, ToIntFunction<List<TaskRecord>> write) {
         long deadlineNanos = nanoTime.getAsLong() + MAX_TIME.toNanos();
-        List<TaskRecord> tasks = page.tasks().stream().filter(wanted).toList();
+        List<TaskRecord> tasks = page.tasks();
+        int changed = 0;
         for (int from = 0; from < tasks.size(); from += WRITE_SIZE) {
             if (from > 0 && nanoTime.getAsLong() - deadlineNanos >= 0) {
-                return finish(TaskQuery.Position.of(tasks.get(from - 1)));
+                return new Result(changed, from - changed, TaskQuery.Position.of(tasks.get(from - 1)));
             }
-            List<String> ids = new ArrayList<>();
-            for (TaskRecord task : tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE))) {
-                if (changesAlone.test(task)) {
-                    changeOne.apply(task.id(), rule).ifPresent(this::count);
-                } else {
-                    ids.add(task.id());
-                }
-            }
-            skippedIds.addAll(ids);
-            store.change(ids, rule).forEach(this::count);
+            changed += write.applyAsInt(tasks.subList(from, Math.min(tasks.size(), from + WRITE_SIZE)));
         }
-        return finish(page.next());
+        return new Result(changed, tasks.size() - changed, page.next());
+    }
+
+    public Result run(TaskPage page, LongSupplier nanoTime) {
+        List<TaskRecord> tasks = page.tasks().stream().filter(wanted).toList();
+        Result firstPass = writeInChunks(new TaskPage(tasks, page.next()), nanoTime, this::changeUnlocked);
+        return finish(firstPass.next());
+    }
+
+    private int changeUnlocked(List<TaskRecord> tasks) {
+        int countBefore = changedCount;
+        List<String> ids = new ArrayList<>();
+        for (TaskRecord task : tasks) {
+            if (changesAlone.test(task)) {
+                changeOne.apply(task.id(), rule).ifPresent(this::count);
+            } else {
+                ids.add(task.id());
+            }
+        }
+        skippedIds.addAll(ids);
+        store.change(ids, rule).forEach(this::count);
+        return changedCount - countBefore;
     }
 
     /** Waits for the rows that were locked, usually by a claim. The other tasks of the step are already changed. */
