@@ -35,6 +35,12 @@ class TaskCommandsTest {
         @HaTask(name = "many", delivery = Delivery.DURABLE)
         public void many() {}
 
+        @HaTask(name = "split", delivery = Delivery.DURABLE, then = "merge")
+        public void split() {}
+
+        @HaTask(name = "merge", delivery = Delivery.DURABLE)
+        public void merge(BatchResult result) {}
+
         @HaTask(name = "mail", delivery = Delivery.DURABLE, limit = @Limit(ordered = true))
         public void mail(@TaskKey String address) {
             TaskContext.current().saveCheckpoint(address);
@@ -176,6 +182,27 @@ class TaskCommandsTest {
 
         await().until(() -> tasks.findBatch(batch).isEmpty());
         assertThat(tasks.find(then)).isEmpty();
+    }
+
+    @Test
+    void aParentIsCountedForDeletionOnlyAfterItsBatchHasFinished() {
+        operator.pause("merge");
+        String parent = tasks.prepare("split").submit().id();
+        await().until(() -> tasks.findBatch(parent)
+                .filter(batch -> batch.state() == BatchState.COMPLETING)
+                .isPresent());
+
+        assertDeletionIsRefused("durable", parent, "Wait for the batch");
+        assertThat(countDeletable("split")).isZero();
+
+        operator.resume("merge");
+        await().until(() -> countDeletable("split") == 1);
+    }
+
+    private int countDeletable(String task) {
+        return operator.read("matches", "action=delete", "task=" + task)
+                .get("count")
+                .asInt();
     }
 
     @Test

@@ -55,6 +55,11 @@ public record TaskOperator(ApplicationContext node) {
                 .requireSuccess();
     }
 
+    /** Returns a section of the endpoint. */
+    public JsonNode read(String section, String... parameters) {
+        return invoke("section", Map.of("section", section), parameters).requireSuccess();
+    }
+
     /** Returns the attempts of a task, oldest first. */
     public List<Attempt> attempts(String taskId) {
         return List.of(JSON.convertValue(detail("durable", taskId).get("history"), Attempt[].class));

@@ -150,7 +150,7 @@ record DurableTaskReader(TaskManager manager, TaskCountsCache<TaskCounts> counts
         return read(manager, List.of("matches", action, parameters), () -> {
             TaskPage page = manager.search(filter, after, TaskPage.MAX_EXAMINED);
             long count = page.tasks().stream()
-                    .filter(task -> manager.allows(action, task))
+                    .filter(manager.allowedIn(page, action))
                     .count();
             return new Matches(count, filter.asOf(), Objects.toString(page.next(), null));
         });

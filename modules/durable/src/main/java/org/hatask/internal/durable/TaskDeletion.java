@@ -1,6 +1,5 @@
 package org.hatask.internal.durable;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -26,23 +25,25 @@ record TaskDeletion(TaskStore store, Batches batches, Schedules schedules, Predi
 
     /** Deletes those of a few tasks that need not stay, and returns their number. */
     int deleteAllowed(List<TaskRecord> tasks) {
-        Map<String, BatchStatus> started =
-                batches.findByParents(tasks.stream().map(TaskRecord::id).toList());
-        List<String> ids = new ArrayList<>();
-        for (TaskRecord task : tasks) {
-            if (findRefusal(task, started.get(task.id())) == null) {
-                schedules.forgetRun(task);
-                if (task.failedAt() != null) {
-                    store.change(
-                            task.id(),
-                            stored -> stored.state().isFinal() && stored.failedAt() != null
-                                    ? Transitions.dismissFailure(stored)
-                                    : stored);
-                }
-                ids.add(task.id());
+        List<TaskRecord> allowed = tasks.stream().filter(allowedAmong(tasks)).toList();
+        for (TaskRecord task : allowed) {
+            schedules.forgetRun(task);
+            if (task.failedAt() != null) {
+                store.change(
+                        task.id(),
+                        stored -> stored.state().isFinal() && stored.failedAt() != null
+                                ? Transitions.dismissFailure(stored)
+                                : stored);
             }
         }
-        return store.delete(ids);
+        return store.delete(allowed.stream().map(TaskRecord::id).toList());
+    }
+
+    /** Reads the batches of these tasks, and returns a test for the tasks that may be deleted. */
+    Predicate<TaskRecord> allowedAmong(List<TaskRecord> tasks) {
+        Map<String, BatchStatus> started =
+                batches.findByParents(tasks.stream().map(TaskRecord::id).toList());
+        return task -> findRefusal(task, started.get(task.id())) == null;
     }
 
     private @Nullable String findRefusal(TaskRecord task, @Nullable BatchStatus started) {

@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
@@ -348,16 +349,16 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         return TaskPage.find(this::list, filter, after, atMost);
     }
 
-    /** Returns whether {@link #changeAll} would change this task if the filter matches the task. */
-    public boolean allows(BulkChange.Action action, TaskRecord task) {
+    /** Returns a test for the tasks of this page that {@link #changeAll} would change. */
+    public Predicate<TaskRecord> allowedIn(TaskPage page, BulkChange.Action action) {
         return switch (action) {
-            case RETRY -> task.allowsRetry();
+            case RETRY -> TaskRecord::allowsRetry;
             case CANCEL ->
-                task.state().isFinal()
+                task -> task.state().isFinal()
                         ? task.failedAt() != null
                         : task.state() != TaskState.STAGED && !task.cancelRequested();
-            case DISMISS -> task.failedAt() != null && !haltsKey(task);
-            case DELETE -> task.state().isFinal() && task.batch() == null && !haltsKey(task);
+            case DISMISS -> task -> task.failedAt() != null && !haltsKey(task);
+            case DELETE -> deletion().allowedAmong(page.tasks());
         };
     }
 
@@ -369,7 +370,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
                 ? BulkChange.writeInChunks(page, System::nanoTime, deletion()::deleteAllowed)
                 : new BulkChange(
                                 store(),
-                                filter.and(task -> allows(action, task)),
+                                filter.and(allowedIn(page, action)),
                                 task -> apply(action, task),
                                 task -> action == BulkChange.Action.RETRY && task.batch() != null,
                                 (id, rule) -> write(action, id, rule),
