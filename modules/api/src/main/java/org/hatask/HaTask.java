@@ -246,7 +246,8 @@ public @interface HaTask {
 
     /**
      * Sets how long a finished durable task or scheduled run of this method is kept, such as {@code "1h"} or {@code "90d"}. The default is
-     * {@code ha.durable.retention}. A changed value also applies to the tasks that have already finished.
+     * {@code ha.durable.retention}. A changed value also applies to the tasks that have already finished. If you remove a value that is
+     * longer than the default, that value stays in force until you declare another one.
      *
      * <p>The members of a batch are kept as long as their batch, which has the retention of its parent, or else of its {@link #then} task.
      * A direct task with a retention makes the application fail at startup.

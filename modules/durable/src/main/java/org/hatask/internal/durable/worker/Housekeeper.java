@@ -14,6 +14,7 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,6 +41,7 @@ public final class Housekeeper {
     private final TaskStore store;
     private final TaskChanges writer;
     private final WorkerLease lease;
+    private final Duration defaultRetention;
     private final LongSupplier nanoTime;
     private final Collection<TaskDefinition> tasks;
     private final List<MaintenanceJob> jobs;
@@ -49,17 +51,18 @@ public final class Housekeeper {
             TaskStore store,
             TaskChanges writer,
             WorkerLease lease,
-            Duration retention,
+            Duration defaultRetention,
             Collection<TaskDefinition> tasks,
             LongSupplier nanoTime) {
         this.store = store;
         this.writer = writer;
         this.lease = lease;
+        this.defaultRetention = defaultRetention;
         this.nanoTime = nanoTime;
         this.tasks = tasks;
         jobs = List.of(
                 new MaintenanceJob(Duration.ZERO, this::failExpired),
-                new MaintenanceJob(Duration.ofMinutes(1), () -> prune(retention)),
+                new MaintenanceJob(Duration.ofMinutes(1), this::prune),
                 new MaintenanceJob(Duration.ofMinutes(1), store::runMaintenance),
                 new MaintenanceJob(Duration.ZERO, store::checkKeys));
     }
@@ -94,21 +97,26 @@ public final class Housekeeper {
         return jobs.stream().anyMatch(job -> job.hasWorkLeft);
     }
 
-    private boolean prune(Duration defaultRetention) {
+    private boolean prune() {
         storeRetentions();
         return store.prune(store.now().minus(defaultRetention), PRUNED_PER_ROUND) == PRUNED_PER_ROUND;
     }
 
-    /** Stores the retentions of this node's tasks. This is repeated, so that the values of a version end with its last node. */
+    /** Stores the retentions of this node's tasks. This is repeated, because a node of another version may overwrite them. */
     private void storeRetentions() {
         Map<String, Duration> stored = store.retentions();
         for (TaskDefinition task : tasks) {
             Duration declared = task.runLimits().retention();
             task.names().stream()
-                    .filter(name -> task.isStored() && !Objects.equals(declared, stored.get(name)))
+                    .filter(name -> task.isStored() && replaces(declared, stored.get(name)))
                     .forEach(name -> store.setRetention(name, declared));
         }
         hasStoredRetentions = true;
+    }
+
+    /** Only a declaration shortens a retention. A node without one may be an older version, and a deletion cannot be undone. */
+    private boolean replaces(@Nullable Duration declared, @Nullable Duration stored) {
+        return declared == null ? stored != null && stored.compareTo(defaultRetention) <= 0 : !declared.equals(stored);
     }
 
     /** Fails a batch of expired tasks, and returns whether there were any. */

@@ -17,6 +17,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
 import org.hatask.NodeLoss;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
@@ -24,6 +26,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.Lease;
@@ -32,6 +35,7 @@ import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -456,6 +460,46 @@ class TaskSupervisorTest {
         assertThat(store.find(ids)).hasSize(7);
         assertThat(housekeeper.runRound()).isFalse();
         assertThat(store.find(ids)).isEmpty();
+    }
+
+    static class WithoutRetention {
+        @HaTask(name = "task", delivery = Delivery.DURABLE)
+        public void work() {}
+    }
+
+    static class WithShortRetention {
+        @HaTask(name = "task", delivery = Delivery.DURABLE, retention = "1h")
+        public void work() {}
+    }
+
+    private void pruneAs(Class<?> version) {
+        List<TaskDefinition> tasks = List.of(Tasks.of(version, "work"));
+        Housekeeper ofVersion =
+                new Housekeeper(store, EngineInternals.writer(store), lease, RETENTION, tasks, nanos::get);
+        nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+        ofVersion.runRound();
+    }
+
+    @Test
+    void onlyADeclarationShortensARetention() {
+        store.setRetention("task", Duration.ofDays(90));
+        end(RETENTION.plusHours(1), List.of("old"));
+
+        pruneAs(WithoutRetention.class);
+        assertThat(store.find(List.of("old"))).hasSize(1);
+
+        pruneAs(WithShortRetention.class);
+        assertThat(store.find(List.of("old"))).isEmpty();
+    }
+
+    @Test
+    void aShortRetentionEndsWithItsDeclaration() {
+        pruneAs(WithShortRetention.class);
+        end(Duration.ofHours(2), List.of("young"));
+
+        pruneAs(WithoutRetention.class);
+
+        assertThat(store.find(List.of("young"))).hasSize(1);
     }
 
     /** A clock that moves only when the test advances the time. */
