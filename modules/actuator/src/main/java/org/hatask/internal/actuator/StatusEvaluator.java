@@ -199,7 +199,7 @@ final class StatusEvaluator {
             return "A master is elected when " + (isDatabase() ? "the database" : "ZooKeeper") + " is reachable again";
         }
         if (input.manualElection()) {
-            return "Promote a node, or start the last master again";
+            return "Promote a node";
         }
         return input.members().stream().anyMatch(node -> node.masterEligible() && isAvailable(node) && !isMaster(node))
                 ? "Another node is elected automatically within the session timeout"

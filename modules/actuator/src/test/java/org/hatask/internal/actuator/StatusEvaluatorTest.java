@@ -225,7 +225,7 @@ class StatusEvaluatorTest {
 
         operated = true;
         assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns().get(0).advice())
-                .isEqualTo("Promote a node, or start the last master again");
+                .isEqualTo("Promote a node");
     }
 
     private static HaReport.GroupInfo group(String name, int partitions, int masterless, int forSeconds) {
