@@ -89,7 +89,7 @@ public final class DatabaseServer implements AutoCloseable {
     /**
      * Starts a PostgreSQL server whose commits wait for the disk, for measurements.
      *
-     * @param parent of the data directory; must be accessible to the user "nobody" if this JVM runs as root
+     * @param parent the parent of the data directory; must be accessible to the user "nobody" if this JVM runs as root
      * @param settings lines for {@code postgresql.conf}
      */
     public static DatabaseServer durablePostgreSql(Path parent, String... settings) throws Exception {
@@ -263,7 +263,7 @@ public final class DatabaseServer implements AutoCloseable {
     /**
      * Starts a MySQL server. With its default settings, commits wait for the disk.
      *
-     * @param parent of the data directory; must be accessible to the user "nobody" if this JVM runs as root
+     * @param parent the parent of the data directory; must be accessible to the user "nobody" if this JVM runs as root
      * @param settings options for {@code mysqld}
      */
     public static DatabaseServer mySql(Path parent, String... settings) throws Exception {
