@@ -96,7 +96,8 @@ class HandshakeTest {
         Arrays.fill(privateKey, (byte) privateByte);
         KeyFactory factory = KeyFactory.getInstance("X25519");
         return new KeyPair(
-                factory.generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(publicKey))),
+                factory.generatePublic(
+                        new X509EncodedKeySpec(Base64.getDecoder().decode(publicKey))),
                 factory.generatePrivate(new XECPrivateKeySpec(NamedParameterSpec.X25519, privateKey)));
     }
 
