@@ -65,8 +65,9 @@ public record SqlSession(Connection connection, SqlDialect dialect, int timeoutS
             List<T> mapped = new ArrayList<>();
             boolean isQuery = statement.execute();
             while (isQuery || statement.getUpdateCount() >= 0) {
-                try (ResultSet rows = statement.getResultSet()) {
-                    while (isQuery && rows.next()) {
+                if (isQuery) {
+                    ResultSet rows = statement.getResultSet(); // Closed by getMoreResults.
+                    while (rows.next()) {
                         mapped.add(mapper.run(rows));
                     }
                 }

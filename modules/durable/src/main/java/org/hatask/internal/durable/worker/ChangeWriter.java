@@ -169,9 +169,9 @@ final class ChangeWriter implements AutoCloseable {
         pendingChanges.forEach(change -> complete(change, WriteResult.TOO_LATE));
     }
 
-    /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends the wait early. */
+    /** Writes one batch. Waits if no change is ready or the write fails. A new change or {@link #close} ends that wait early. */
     private void writeNextBatch() throws InterruptedException {
-        if (expectsMore.getAsBoolean() && !pendingChanges.isEmpty()) {
+        if (expectsMore.getAsBoolean() && mayLinger()) {
             LockSupport.parkNanos(LINGER.toNanos());
         }
         Map<String, PendingChange> batch = nextBatch();
@@ -198,6 +198,12 @@ final class ChangeWriter implements AutoCloseable {
         }
         wakeUps.drainPermits();
         wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
+    }
+
+    /** A task waits for the write of its checkpoint, and the next task of a limit waits for the write of an outcome. */
+    private boolean mayLinger() {
+        return !pendingChanges.isEmpty()
+                && pendingChanges.stream().noneMatch(change -> change.entry != null || change.claimed.holdsLimit());
     }
 
     /** Returns the oldest pending change of each task by the task's id, if that change is due. */

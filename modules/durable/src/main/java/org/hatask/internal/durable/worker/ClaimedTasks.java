@@ -50,6 +50,9 @@ final class ClaimedTasks {
     /** A node prefetches as many tasks as it has recently started and finished within this time. */
     private static final Duration PREFETCH_WINDOW = Duration.ofMillis(100);
 
+    /** A caller that awaits one result after the other causes fewer tasks than this within the window. */
+    private static final int MIN_STREAM = 20;
+
     private static final int STARTS_KEPT = 10_000;
 
     private record Start(String taskId, Instant claimedAt) {}
@@ -299,12 +302,13 @@ final class ClaimedTasks {
     }
 
     /** Returns whether this node executes a stream of very short tasks. */
-    synchronized boolean isBusy() {
-        return lastFinished.size() > MAX_PREFETCH / 5;
+    synchronized boolean hasStream() {
+        return lastFinished.size() > MIN_STREAM;
     }
 
+    /** Returns whether prefetched tasks wait only for a slot. */
     synchronized boolean hasWaitingTasks() {
-        return !waiting.isEmpty();
+        return !waiting.isEmpty() && finishingCapacity() > 0;
     }
 
     /** Stops counting the finished tasks that have started too long ago. */

@@ -225,7 +225,7 @@ public final class TaskWorker {
         if (ResultPoller.hasFinished(task)) {
             boolean awaited =
                     registry.find(task.task()).filter(TaskDefinition::async).isPresent();
-            if (awaited || !claimedTasks.isBusy()) {
+            if (awaited || !claimedTasks.hasStream()) {
                 signals.signalFinished(task.id(), task.submittedBy(), awaited);
             }
         }

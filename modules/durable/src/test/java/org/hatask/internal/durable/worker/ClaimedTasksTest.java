@@ -82,12 +82,12 @@ class ClaimedTasksTest {
         node.forgetSlowTasks(Duration.ofMillis(1010).toNanos());
         assertThat(node.prefetchCount("mail")).isEqualTo(100);
         assertThat(node.finishingCapacity()).isEqualTo(104);
-        assertThat(node.isBusy()).isTrue();
+        assertThat(node.hasStream()).isTrue();
 
         node.forgetSlowTasks(Duration.ofMillis(1200).toNanos());
         assertThat(node.prefetchCount("mail")).isZero();
         assertThat(node.finishingCapacity()).isEqualTo(4);
-        assertThat(node.isBusy()).isFalse();
+        assertThat(node.hasStream()).isFalse();
     }
 
     @Test

@@ -23,7 +23,7 @@ final class DueQueues {
     /**
      * Precedes a PostgreSQL statement in the same round trip, and lasts until the end of its transaction. The statistics of a queue are
      * always outdated. After a burst, PostgreSQL would plan each claim anew, or even compile it, which takes a hundred times as long as
-     * the claim itself.
+     * the claim itself. The condition is never true, so the statement adds no row to the result.
      */
     static final String PLANNER_SETTINGS = """
             SELECT WHERE CONCAT(set_config('plan_cache_mode', 'force_generic_plan', TRUE),
