@@ -23,7 +23,7 @@ record TaskDeletion(TaskStore store, Batches batches, Schedules schedules, Predi
         }
     }
 
-    /** Deletes those of a few tasks that need not stay, and returns their number. */
+    /** Deletes each finished task on which no batch or ordered key depends, and returns the number of deleted tasks. */
     int deleteAllowed(List<TaskRecord> tasks) {
         List<TaskRecord> allowed = tasks.stream().filter(allowedAmong(tasks)).toList();
         for (TaskRecord task : allowed) {

@@ -129,7 +129,7 @@ public final class AttemptRunner {
         this.rules = new OutcomeRules(
                 store, codec, dependencies.cluster().view().self().incarnation());
         this.onStored = writer.onStored();
-        this.changeWriter = new ChangeWriter(writer, claimedTasks::hasWaitingTasks, "ha-durable-writer");
+        this.changeWriter = new ChangeWriter(writer, claimedTasks::expectsMoreOutcomes, "ha-durable-writer");
     }
 
     /** Starts all waiting tasks for which there is a slot. */

@@ -200,7 +200,7 @@ final class ChangeWriter implements AutoCloseable {
         wakeUps.tryAcquire(backoffMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** A task waits for the write of its checkpoint, and the next task of a limit waits for the write of an outcome. */
+    /** Returns false if a delay would hold up a task: one that saves a checkpoint, or the next task of a limit. */
     private boolean mayLinger() {
         return !pendingChanges.isEmpty()
                 && pendingChanges.stream().noneMatch(change -> change.entry != null || change.claimed.holdsLimit());

@@ -306,8 +306,8 @@ final class ClaimedTasks {
         return lastFinished.size() > MIN_STREAM;
     }
 
-    /** Returns whether prefetched tasks wait only for a slot. */
-    synchronized boolean hasWaitingTasks() {
+    /** Returns whether prefetched tasks can run before the pending outcomes are written. */
+    synchronized boolean expectsMoreOutcomes() {
         return !waiting.isEmpty() && finishingCapacity() > 0;
     }
 
