@@ -67,7 +67,7 @@ class ClusterUpIT {
             assertThat(run).doesNotExist();
             ports.requireFree();
             // Asserts on lines, because a build log can cut off a long message before the offending line.
-            assertThat(up.log().lines().filter(ClusterUpIT::isUnexpected))
+            assertThat(up.log().lines().filter(line -> line.contains("No such process") || line.contains("Exception")))
                     .as("exceptions in %s", up.logFile())
                     .isEmpty();
             assertThat(up.log()).endsWith("==== Stopping the cluster\n");
@@ -98,12 +98,6 @@ class ClusterUpIT {
         } catch (IOException e) {
             return 0;
         }
-    }
-
-    /** A node may name the exception of a task that the kill has hit, but must not print a stack trace. */
-    private static boolean isUnexpected(String line) {
-        boolean isFromNode = line.matches("n\\d \\| .*");
-        return line.contains("No such process") || line.contains(isFromNode ? "\tat " : "Exception");
     }
 
     private static URI uri(Ports ports, int node) {
