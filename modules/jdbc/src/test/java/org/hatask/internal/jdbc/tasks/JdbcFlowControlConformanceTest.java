@@ -205,7 +205,9 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
             assertThat(observed.statements)
                     .noneMatch(sql -> sql.contains("ha_task_lane") || sql.contains("ha_task_signal"));
-            assertThat(statements).hasValueLessThanOrEqualTo(database == Database.POSTGRESQL ? 5 : 14);
+            // MySQL also sets its idle timeout, so that a frozen node cannot keep the lock.
+            Map<Database, Integer> allowed = Map.of(Database.POSTGRESQL, 5, Database.H2, 14, Database.MYSQL, 15);
+            assertThat(statements).hasValueLessThanOrEqualTo(allowed.get(database));
             assertThat(other.claim(request(five))).isEmpty();
         }
     }
