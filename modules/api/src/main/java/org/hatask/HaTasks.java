@@ -154,9 +154,10 @@ public interface HaTasks {
     <T> CompletableFuture<@Nullable T> result(String taskId, Class<T> type);
 
     /**
-     * Cancels a task. A waiting task never starts, and a running attempt is interrupted within about a second. The cancellation takes
-     * effect immediately, even in a transaction that is later rolled back. If the attempt then throws or times out, the task is still
-     * {@link TaskState#CANCELLED}.
+     * Cancels a task. A task that no node has claimed never starts. A {@link TaskState#RUNNING} task is interrupted within about a second.
+     * Until then its method may still start, and may succeed unless it is transactional on the data source of the task store. If the
+     * attempt throws or times out, the task is {@link TaskState#CANCELLED}. The cancellation is stored immediately, even in a transaction
+     * that is later rolled back.
      *
      * <p>A {@link TaskState#FAILED} task can be cancelled until its failure is dismissed. The status then no longer reports the failure,
      * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.
