@@ -26,6 +26,9 @@ public class OnNetty {
     NettyReactiveWebServerFactory server(ReactorResourceFactory threads) {
         NettyReactiveWebServerFactory server = new NettyReactiveWebServerFactory();
         server.setResourceFactory(threads);
+        // Reactor Netty 1.2.18 can stop reading a reused connection:
+        // https://github.com/reactor/reactor-netty/issues/4361
+        server.addServerCustomizers(http -> http.maxKeepAliveRequests(1));
         return server;
     }
 }
