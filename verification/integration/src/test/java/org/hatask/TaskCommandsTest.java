@@ -1,13 +1,17 @@
 package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -45,6 +49,11 @@ class TaskCommandsTest {
         public void mail(@TaskKey String address) {
             TaskContext.current().saveCheckpoint(address);
             throw new IllegalStateException("no " + address);
+        }
+
+        @HaTask(name = "export", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 1))
+        public void export() {
+            throw new IllegalStateException("the archive is offline");
         }
 
         @Scheduled(fixedDelayString = "P1D", initialDelayString = "P1D")
@@ -150,6 +159,23 @@ class TaskCommandsTest {
                         Operator.read(operator.node(), "history").toString())
                 .contains("(hidden)")
                 .doesNotContain("anna@"));
+    }
+
+    @Test
+    void aDeletionKeepsATaskThatHasFailedAgainSinceItWasSelected() {
+        TaskManager manager = cluster.node("n1").bean(TaskManager.class);
+        String id = tasks.submit("export").id();
+        Callable<TaskRecord> read = () -> manager.find(id).orElseThrow();
+        TaskRecord selected = await().until(read, task -> task.state() == TaskState.FAILED);
+        tasks.retry(id);
+        await().until(read, task -> task.state() == TaskState.FAILED && task.attempt() == 2);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> manager.delete(selected))
+                .withMessageContaining("has changed meanwhile");
+
+        assertThat(manager.find(id).orElseThrow().failedAt()).isNotNull();
+        operator.command("durable", "delete", "id=" + id);
     }
 
     @Test

@@ -29,9 +29,10 @@ record TaskDeletion(TaskStore store, Batches batches, Schedules schedules, Predi
         for (TaskRecord task : allowed) {
             schedules.forgetRun(task);
             if (task.failedAt() != null) {
+                // A newer failure stays unresolved, so that the store does not delete its task.
                 store.change(
                         task.id(),
-                        stored -> stored.state().isFinal() && stored.failedAt() != null
+                        stored -> stored.state().isFinal() && Objects.equals(stored.failedAt(), task.failedAt())
                                 ? Transitions.dismissFailure(stored)
                                 : stored);
             }
