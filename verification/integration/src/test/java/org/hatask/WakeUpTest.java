@@ -49,6 +49,12 @@ class WakeUpTest {
             start(name);
         }
 
+        @HaTask(delivery = DURABLE, requires = "worker")
+        public CompletableFuture<String> echo(String name) {
+            start(name);
+            return CompletableFuture.completedFuture(name);
+        }
+
         @HaTask(delivery = DURABLE)
         public void anywhere(String name) {
             start(name);
@@ -143,6 +149,19 @@ class WakeUpTest {
         GATES.get("held").complete(null);
 
         assertThat(result).succeedsWithin(PATIENCE);
+    }
+
+    @Test
+    void theFuturesOfManyShortTasksCompleteWithoutPolling() {
+        cluster.node("n1").bean(FlakyDatabase.class).loseRequests(Operation.POLL_RESULTS::equals);
+        GATES.put("held", new CompletableFuture<>());
+        Jobs jobs = cluster.node("n1").bean(Jobs.class);
+        CompletableFuture<?>[] results =
+                IntStream.range(0, 100).mapToObj(i -> jobs.echo("held")).toArray(CompletableFuture<?>[]::new);
+
+        GATES.get("held").complete(null);
+
+        assertThat(CompletableFuture.allOf(results)).succeedsWithin(PATIENCE);
     }
 
     @Test

@@ -38,7 +38,8 @@ class PgBouncerTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String SESSION_SETTINGS =
             "SELECT name, setting FROM pg_settings WHERE name LIKE '%transaction%'"
-                    + " OR name LIKE '%timeout' OR name = 'search_path' ORDER BY name";
+                    + " OR name LIKE '%timeout' OR name LIKE 'enable%'"
+                    + " OR name IN ('search_path', 'plan_cache_mode', 'jit') ORDER BY name";
 
     @ParameterizedTest(name = "auto-commit {0}")
     @ValueSource(booleans = {true, false})
