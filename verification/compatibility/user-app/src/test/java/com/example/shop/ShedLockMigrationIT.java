@@ -16,6 +16,7 @@ import net.javacrumbs.shedlock.provider.inmemory.InMemoryLockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.hatask.HaTask;
+import org.hatask.Misfire;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -56,7 +57,7 @@ class ShedLockMigrationIT {
 
         @Scheduled(cron = "*/" + SECONDS + " * * * * *")
         @SchedulerLock(name = "count-stock", lockAtLeastFor = LOCKED)
-        @HaTask(name = "count-stock")
+        @HaTask(name = "count-stock", misfire = Misfire.SKIP)
         public void count() {
             ran();
         }
