@@ -107,7 +107,7 @@ function batchCommands({ id, parent, then, state, failed }) {
   return [
     (isRunning || state === 'ABANDONING') && command({
       ...common, verb: 'Cancel',
-      effect: `Waiting parts never start, and running parts are asked to stop. ${then} does not run, or is stopped. This cannot be undone.`,
+      effect: `After about a second, no further part starts. Running parts are asked to stop. ${then} does not run, or is stopped. This cannot be undone.`,
     }),
     (state === 'FAILED' || (failed > 0 && (isRunning || state === 'SUCCEEDED'))) && command({
       ...common, verb: 'Retry', label: 'Retry failed',

@@ -110,7 +110,7 @@ function taskCommands({ id, task, state, haltsKey, failedAt, unreadable }, hasCh
     allowsRetry && hasCheckpoint && forTask('Restart', `Task ${id} loses its checkpoint, and is executed again from its start.`),
     (haltsKey || !['SUCCEEDED', 'FAILED', 'CANCELLED'].includes(state)) && forTask('Cancel', haltsKey
       ? `Task ${id} is not executed again, and the later tasks of its key continue.`
-      : `Task ${id} is not executed again. A running attempt is asked to stop.`),
+      : `Task ${id} gets no further attempt. A running attempt is asked to stop, but may still succeed.`),
     Boolean(failedAt) && !haltsKey && forTask('Dismiss', `The status stops reporting the failure of task ${id}. The task does not run again.`),
   ];
 }

@@ -94,7 +94,7 @@ function nameTools(name, { byTask, paused }) {
   return [
     link(url('schedules', { name }), 'Schedules of this name'),
     paused.includes(name) ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
-      : name in byTask && forName('Pause', 'No task of this name starts until you resume the name. Running tasks continue, and new tasks are stored.'),
+      : name in byTask && forName('Pause', 'No node claims a task of this name until you resume the name. Claimed tasks may still start for about a second. Running tasks continue, and new tasks are stored.'),
   ];
 }
 
@@ -193,7 +193,7 @@ function bulkCommands(params, conditions) {
     forStates('Retry', FAILED, `Each task is executed again, with its full number of attempts.${filter.unresolved === 'true' ? '' : ' This includes dismissed tasks.'}`),
     // Cancelling a FAILED task releases its ordered key, so the filter must ask for failures.
     forStates('Cancel', hasOnlyFailures(filter) ? FAILED : UNFINISHED,
-      'The tasks are not executed again, and running attempts are asked to stop. Halted keys continue. This cannot be undone.'),
+      'Waiting tasks never start. Running tasks are asked to stop, but may still succeed. Halted keys continue. This cannot be undone.'),
     forStates('Dismiss', FAILED, 'The status stops reporting these failures. No task runs again. A failure that halts an ordered key stays.'),
     // A list of open work must not offer to delete its failures.
     filter.state !== OPEN_OR_FAILED && forStates('Delete', 'FAILED,SUCCEEDED,CANCELLED',
