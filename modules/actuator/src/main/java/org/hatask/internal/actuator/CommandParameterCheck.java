@@ -1,11 +1,14 @@
 package org.hatask.internal.actuator;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.internal.text.OneLine;
 import org.springframework.boot.actuate.endpoint.EndpointId;
+import org.springframework.boot.actuate.endpoint.InvocationContext;
 import org.springframework.boot.actuate.endpoint.OperationType;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvoker;
 import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
@@ -15,7 +18,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 
 /**
  * Refuses a command of {@link HaEndpoint} that has an unknown or malformed parameter. Spring Boot drops unknown parameters, so a misspelled
- * filter would make the command apply to more tasks than intended. Thread-safe.
+ * filter would make the command apply to more tasks than intended. So would a filter whose value is null. Thread-safe.
  */
 public final class CommandParameterCheck implements OperationInvokerAdvisor {
 
@@ -24,8 +27,14 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
     /** The path variable, which Spring Boot passes together with the parameters. */
     private static final String SECTION = "section";
 
-    /** JMX passes the method's parameter {@code caller}, and Spring Security accepts its token as a query parameter. */
-    private static final Set<String> ALWAYS_ALLOWED = Set.of(SECTION, "caller", "_csrf");
+    /** A parameter of the method that only JMX passes. */
+    private static final String CALLER = "caller";
+
+    /** Spring Security accepts its token as a query parameter. */
+    private static final Set<String> ALWAYS_ALLOWED = Set.of(SECTION, CALLER, "_csrf");
+
+    /** Without one of these parameters, a command applies to more tasks, schedules or masters. */
+    private static final List<String> FILTERS = List.of("id", "task", "state", "key", "error", "unresolved", "group");
 
     /** The commands for nodes have no section. */
     private static final Map<String, List<String>> PARAMETERS_BY_SECTION = Map.of(
@@ -44,12 +53,16 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
         boolean hasSection =
                 parameters.stream().anyMatch(parameter -> parameter.getName().equals(SECTION));
         return context -> {
-            Map<String, Object> arguments = context.getArguments();
+            Map<String, Object> arguments = givenArguments(context);
             List<String> known = PARAMETERS_BY_SECTION.get(hasSection ? String.valueOf(arguments.get(SECTION)) : "");
             Optional<String> unknown = known == null ? Optional.empty() : findUnknown(arguments, known);
             if (unknown.isPresent()) {
                 return refuse("'" + OneLine.of(unknown.get()) + "' is not a known parameter. Use only "
                         + String.join(", ", known) + ".");
+            }
+            Optional<String> nullFilter = findNullFilter(arguments);
+            if (nullFilter.isPresent()) {
+                return refuse("'" + nullFilter.get() + "' must not be null. Give it a value, or leave it out.");
             }
             try {
                 return invoker.invoke(context);
@@ -60,10 +73,24 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
         };
     }
 
-    /** Skips null values, because JMX passes every parameter of the method. */
+    /** Leaves out the null values of JMX, which passes every parameter of the method. */
+    private static Map<String, Object> givenArguments(InvocationContext context) {
+        Map<String, Object> arguments = new HashMap<>(context.getArguments());
+        if (arguments.containsKey(CALLER)) {
+            arguments.values().removeIf(Objects::isNull);
+        }
+        return arguments;
+    }
+
     private static Optional<String> findUnknown(Map<String, Object> arguments, List<String> known) {
         return arguments.keySet().stream()
-                .filter(name -> arguments.get(name) != null && !known.contains(name) && !ALWAYS_ALLOWED.contains(name))
+                .filter(name -> !known.contains(name) && !ALWAYS_ALLOWED.contains(name))
+                .findFirst();
+    }
+
+    private static Optional<String> findNullFilter(Map<String, Object> arguments) {
+        return FILTERS.stream()
+                .filter(name -> arguments.containsKey(name) && arguments.get(name) == null)
                 .findFirst();
     }
 

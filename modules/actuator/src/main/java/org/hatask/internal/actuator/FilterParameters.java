@@ -82,7 +82,10 @@ record FilterParameters(
     /** Returns the filter of a command for many tasks. The count and the command use this method, so they select the same tasks. */
     TaskFilter toFilter(BulkChange.Action action, Instant now) {
         String verb = StoreRequests.verb(action.name());
-        if (task == null && key == null && error == null && (state == null || state.isBlank())) {
+        if (state != null && state.isBlank()) {
+            throw invalid("'state' must not be empty. Name at least one state, or leave the parameter out.");
+        }
+        if (task == null && key == null && error == null && state == null) {
             throw invalid("Specify either 'id', to " + verb
                     + " one task, or at least one of 'task', 'state', 'key' and 'error', to " + verb
                     + " all matching tasks.");

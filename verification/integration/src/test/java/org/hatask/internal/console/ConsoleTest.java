@@ -1236,6 +1236,12 @@ class ConsoleTest {
                     n1 | /durable   | keys    | {"action": "dismiss", "task": "desk.confirm", "keys": "a"}
                     n3 | /durable   | name    | {"action": "cancel", "state": "RUNNING", "name": "desk.confirm"}
                     n1 | /schedules | cron    | {"action": "change", "task": "close-books", "cron": "0 0 1 30 2 *"}
+                    n1 | /durable   | key     | {"action": "delete", "task": "desk.none", "key": null}
+                    n3 | /durable   | task    | {"action": "delete", "task": null, "key": "none"}
+                    n1 | /durable   | state   | {"action": "delete", "task": "desk.none", "state": ""}
+                    n3 | /durable   | keys    | {"action": "delete", "task": "desk.none", "keys": null}
+                    n3 | /schedules | id      | {"action": "resume", "task": "close-books", "id": null}
+                    n1 |            | group   | {"action": "resume", "node": "n2", "group": null}
                     n3 | /durable   | pause   | {"action": "pause", "task": "desk.confirm", "key": "a"}
                     """)
     void aCommandWithAnUnknownOrUnusableParameterIsRefused(String node, String section, String named, String body)
