@@ -98,6 +98,7 @@ final class DurableTaskCommands {
                 ? " Left out because they belong to a batch, halt a key or have changed: "
                 : " Left out because of concurrent changes: ";
         String message = done + result.changed() + "."
+                + (action == BulkChange.Action.DELETE ? " This command deletes no unfinished task." : "")
                 + (leavesHaltedKeys ? " Failures that halt an ordered key stay: retry or cancel these tasks." : "")
                 + (result.conflicts() == 0 ? "" : leftOut + result.conflicts() + ".")
                 + (result.next() == null

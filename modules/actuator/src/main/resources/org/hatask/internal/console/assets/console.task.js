@@ -95,8 +95,8 @@ function attemptCount(task) {
   return task.attempts > task.maxAttempts || task.snoozeReason ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
 }
 
-function deleteCommand({ task: { id, task, endedAt } }) {
-  return Boolean(endedAt) && command({
+function deleteCommand({ task: { id, task, endedAt, haltsKey } }) {
+  return Boolean(endedAt) && !haltsKey && command({
     verb: 'Delete', subject: task, path: '/durable', body: () => ({ id }),
     effect: `Task ${id} is deleted with its arguments, result and errors, and its idempotency key becomes free. The task of a failure handler stays. This cannot be undone.`,
   });

@@ -193,7 +193,7 @@ function bulkCommands(params, conditions) {
     forStates('Retry', FAILED, `Each task is executed again, with its full number of attempts.${filter.unresolved === 'true' ? '' : ' This includes dismissed tasks.'}`),
     // Cancelling a FAILED task releases its ordered key, so the filter must ask for failures.
     forStates('Cancel', hasOnlyFailures(filter) ? FAILED : UNFINISHED,
-      'Waiting tasks never start. Running tasks are asked to stop, but may still succeed. Halted keys continue. This cannot be undone.'),
+      'Waiting tasks are cancelled. Running tasks are asked to stop, but may still succeed. Halted keys continue. This cannot be undone.'),
     forStates('Dismiss', FAILED, 'The status stops reporting these failures. No task runs again. A failure that halts an ordered key stays.'),
     // A list of open work must not offer to delete its failures.
     filter.state !== OPEN_OR_FAILED && forStates('Delete', 'FAILED,SUCCEEDED,CANCELLED',
