@@ -52,7 +52,7 @@ public interface TaskSubmission {
     /**
      * Sets the priority of this task, in place of {@link HaTask#priority()}.
      *
-     * @param priority -1000 to 1000; higher starts first
+     * @param priority -1000 to 1000; nodes claim a higher priority first
      * @return this submission
      */
     TaskSubmission priority(int priority);
