@@ -153,6 +153,9 @@ class TaskCommandsTest {
 
         assertThat(tasks.find(id)).isEmpty();
         assertThat(tasks.find(next)).isPresent();
+        JsonNode repeated = operator.command("durable", "delete", "key=anna@example.com");
+        assertThat(repeated.path("conflicts").asInt()).isOne();
+        assertThat(repeated.path("message").asText()).contains("unfinished");
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_checkpoint UNION SELECT id FROM ha_task_key"))
                 .isEmpty();
         await().untilAsserted(() -> assertThat(

@@ -95,10 +95,9 @@ final class DurableTaskCommands {
                     case DELETE -> "Deleted: ";
                 };
         String leftOut = action == BulkChange.Action.DELETE
-                ? " Left out because they belong to a batch, halt a key or have changed: "
+                ? " Left out because they are unfinished, belong to a batch, halt a key or have changed: "
                 : " Left out because of concurrent changes: ";
         String message = done + result.changed() + "."
-                + (action == BulkChange.Action.DELETE ? " This command deletes no unfinished task." : "")
                 + (leavesHaltedKeys ? " Failures that halt an ordered key stay: retry or cancel these tasks." : "")
                 + (result.conflicts() == 0 ? "" : leftOut + result.conflicts() + ".")
                 + (result.next() == null
@@ -168,6 +167,6 @@ final class DurableTaskCommands {
                             + String.join(", ", manager.names()) + ".");
         }
         Set<String> paused = manager.paused();
-        return new Message(paused.isEmpty() ? "Nothing is paused now." : "Paused now: " + paused + ".");
+        return new Message(paused.isEmpty() ? "No task name is paused now." : "Paused now: " + paused + ".");
     }
 }

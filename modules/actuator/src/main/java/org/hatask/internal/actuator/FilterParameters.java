@@ -98,7 +98,8 @@ record FilterParameters(
                 switch (action) {
                     case CANCEL -> UNFINISHED;
                     case RETRY, DISMISS -> FAILED;
-                    case DELETE -> FINISHED;
+                    // A deletion also selects the unfinished tasks, so that its response counts them as left out.
+                    case DELETE -> EnumSet.allOf(TaskState.class);
                 };
         TaskFilter filter = toFilter(defaults, now);
         Set<TaskState> allowed =

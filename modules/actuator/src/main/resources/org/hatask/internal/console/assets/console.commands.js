@@ -10,7 +10,7 @@ let bulk = null;
 const HINTS_FOR_NO_MATCH = {
   Cancel: ' To cancel failed tasks, select Failed.',
   Dismiss: ' A task that halts an ordered key must be retried or cancelled.',
-  Delete: ' The tasks of a batch are deleted with their batch. A task that halts an ordered key must be cancelled first.',
+  Delete: ' The tasks of a batch are deleted with their batch. A task that is unfinished or halts an ordered key must be cancelled first.',
 };
 
 /** The name of a table's last column. Like all buttons, the column is omitted if the endpoint is read-only. */

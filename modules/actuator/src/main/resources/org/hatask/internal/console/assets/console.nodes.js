@@ -124,7 +124,7 @@ function nodeCommands(node, report) {
       `${node.id} becomes master. ${master ? `${master.id} hands over gracefully.` : 'There is no master now.'}`, master?.epoch),
     isMaster && nodeCommand('Demote', node,
       `${node.id} stops being master, and ${topology === 'cluster' ? 'another node is elected' : 'there is no master until a node is promoted'}.`, master?.epoch),
-    node.state === 'UP' && nodeCommand('Drain', node, `${node.id} gets no tasks, is never master and is not ready, even after a restart, until it is resumed.`),
+    node.state === 'UP' && nodeCommand('Drain', node, `${node.id} gets only ALL tasks, is never master and is not ready, even after a restart, until it is resumed.`),
     node.state === 'DRAINED' && nodeCommand('Resume', node, `${node.id} can run tasks again.`),
   ];
 }

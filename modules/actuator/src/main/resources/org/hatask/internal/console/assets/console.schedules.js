@@ -175,7 +175,7 @@ function mainCommands(schedule, isNamePaused) {
     schedule.paused
       ? scheduleCommand(isNamePaused ? { task: schedule.task } : schedule,
         { verb: 'Resume', effect: `The schedule continues. Missed runs follow the misfire policy of the task.${scope}` })
-      : scheduleCommand(schedule, { verb: 'Pause', effect: `No node claims a run until the schedule is resumed. A run that is already claimed continues.${scope}` }),
+      : scheduleCommand(schedule, { verb: 'Pause', effect: `After about a second, no run starts until the schedule is resumed.${scope}` }),
   ];
 }
 

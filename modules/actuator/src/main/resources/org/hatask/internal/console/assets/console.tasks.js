@@ -94,7 +94,7 @@ function nameTools(name, { byTask, paused }) {
   return [
     link(url('schedules', { name }), 'Schedules of this name'),
     paused.includes(name) ? [badge('warn', 'PAUSED'), forName('Resume', 'The waiting tasks of this name start again.')]
-      : name in byTask && forName('Pause', 'No node claims a task of this name until you resume the name. Claimed tasks may still start for about a second. Running tasks continue, and new tasks are stored.'),
+      : name in byTask && forName('Pause', 'After about a second, no task or scheduled run of this name starts until you resume the name. Running tasks continue, and new tasks are stored.'),
   ];
 }
 
@@ -197,6 +197,6 @@ function bulkCommands(params, conditions) {
     forStates('Dismiss', FAILED, 'The status stops reporting these failures. No task runs again. A failure that halts an ordered key stays.'),
     // A list of open work must not offer to delete its failures.
     filter.state !== OPEN_OR_FAILED && forStates('Delete', 'FAILED,SUCCEEDED,CANCELLED',
-      'The tasks are deleted with their data, and their idempotency keys become free. Tasks that belong to a batch or halt a key stay. This cannot be undone.'),
+      'The tasks are deleted with their data, and their idempotency keys become free. A task stays if it is unfinished, belongs to a batch or halts a key. This cannot be undone.'),
   ];
 }
