@@ -3,6 +3,7 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.InputStream;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -115,7 +116,7 @@ class ShutdownTimeTest {
                         .until(
                                 () -> Pattern.compile("port (\\d+) is open").matcher(Files.readString(log)),
                                 Matcher::find);
-                CompletableFuture<HttpResponse<Void>> stored = get(port.group(1), "/stored");
+                CompletableFuture<HttpResponse<InputStream>> stored = get(port.group(1), "/stored");
                 var unused = get(port.group(1), "/direct");
                 await().until(() -> Files.readString(log).contains("stored is running")
                         && Files.readAllLines(log).stream()
@@ -143,11 +144,12 @@ class ShutdownTimeTest {
         }
     }
 
-    private static CompletableFuture<HttpResponse<Void>> get(String port, String path) {
+    /** Completes with the headers. On a busy machine, the web server may stop before it has rendered its first error page. */
+    private static CompletableFuture<HttpResponse<InputStream>> get(String port, String path) {
         return HttpClient.newHttpClient()
                 .sendAsync(
                         HttpRequest.newBuilder(URI.create("http://localhost:" + port + path))
                                 .build(),
-                        HttpResponse.BodyHandlers.discarding());
+                        HttpResponse.BodyHandlers.ofInputStream());
     }
 }
