@@ -88,6 +88,18 @@ public final class AdviceChain {
         return interceptors.isEmpty() ? dispatch.run() : new CallingInvocation(call, interceptors, dispatch).start();
     }
 
+    /**
+     * Calls a target that the innermost advice has looked up, because the proxy has none. If the invocation executes a task, the
+     * advice of that target runs under the rules of this class. The exception is a direct call that needs advice of the calling node,
+     * such as {@code @Async}. The calling node could not apply that advice, so the target's proxy applies it.
+     */
+    public static @Nullable Object forward(MethodInvocation invocation, Object target) throws Throwable {
+        Advised inner = asProxy(target);
+        return inner != null && invocation instanceof ExecutingInvocation call && !call.lacksCallingAdviceOf(inner)
+                ? call.proceedIn(inner)
+                : AopUtils.invokeJoinpointUsingReflection(target, invocation.getMethod(), invocation.getArguments());
+    }
+
     private static boolean hasOtherAdvice(Advised proxy, MethodInvocation call) {
         return proxy.getAdvisorCount() > 1 || asProxy(call.getThis()) != null;
     }
@@ -195,6 +207,19 @@ public final class AdviceChain {
             if (inner == null) {
                 return TaskContext.find().isPresent() ? super.invokeJoinpoint() : invokeOnThreadOfAdvice();
             }
+            return proceedIn(inner);
+        }
+
+        /** Returns whether this is a direct call, and the proxy has advice that belongs on the calling node. */
+        boolean lacksCallingAdviceOf(Advised inner) {
+            return !guard.attempt().isDurable()
+                    && !interceptors(inner, AopProxyUtils.getSingletonTarget(inner), getMethod())
+                            .calling()
+                            .isEmpty();
+        }
+
+        @Nullable
+        Object proceedIn(Advised inner) throws Throwable {
             TargetSource source = inner.getTargetSource();
             Object innerTarget = source.getTarget();
             try {

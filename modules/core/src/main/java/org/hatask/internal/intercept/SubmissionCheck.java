@@ -121,8 +121,8 @@ public final class SubmissionCheck {
     }
 
     /**
-     * Returns the proxies of the task's bean from the outside in, followed by their target. Returns an empty list if this
-     * node has no target, as on a cold standby.
+     * Returns the proxies of the task's bean from the outside in, followed by their target. Returns an empty list if the
+     * target is not available. The proxy of a cold standby has no target, so the list ends with that proxy.
      */
     private List<Object> layers(TaskDefinition task) {
         List<Object> layers = new ArrayList<>();

@@ -5,6 +5,7 @@ import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.StandbyException;
 import org.hatask.internal.cluster.DefaultReturnValue;
+import org.hatask.internal.execute.AdviceChain;
 import org.hatask.internal.execute.TaskInvoker;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
@@ -38,8 +39,7 @@ record StandbyInterceptor(ColdStandby scope, String name, Class<?> type) impleme
     }
 
     private static @Nullable Object forward(MethodInvocation invocation, Object target) throws Throwable {
-        Object result =
-                AopUtils.invokeJoinpointUsingReflection(target, invocation.getMethod(), invocation.getArguments());
+        Object result = AdviceChain.forward(invocation, target);
         // A method that returns "this" must not expose the bean, which is destroyed on demotion.
         return result == target ? ((ProxyMethodInvocation) invocation).getProxy() : result;
     }

@@ -106,6 +106,8 @@ final class StandbyProxyFactory extends ScopedProxyFactoryBean {
         factory.addInterface(ScopedObject.class);
         // Prevents auto-proxying: the application's advice is applied to the target bean.
         factory.addInterface(AopInfrastructureBean.class);
+        // A task does not pass through the proxy of the target, which the application may expose.
+        factory.setExposeProxy(true);
         factory.addAdvice(new StandbyInterceptor(scope, name, type));
         proxy = factory.getProxy(classLoader);
     }
