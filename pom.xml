@@ -37,8 +37,9 @@
     -->
     <test.jvm.compiler>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:ReservedCodeCacheSize=128m -XX:MetaspaceSize=256m</test.jvm.compiler>
 
-    <!-- Tests marked with @Proof run only with: mvn verify -Pproof -->
-    <excludedGroups>proof</excludedGroups>
+    <!-- Tests marked with @Extended or @Proof need the profile of the same name. -->
+    <excludedGroups>extended,proof</excludedGroups>
+    <format-check.phase>none</format-check.phase>
     <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
     <fuzz.phase>none</fuzz.phase>
 
@@ -383,7 +384,6 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <spotless.check.skip>true</spotless.check.skip>
       </properties>
     </profile>
     <!-- Adds the sample and its cluster tool to the library. sample-app/cluster builds with: -Dlibrary -Psample -->
@@ -394,6 +394,14 @@
         <module>verification/support</module>
         <module>verification/faults/sample-cluster</module>
       </modules>
+    </profile>
+    <!-- Adds the static checks, and the tests marked with @Extended: mvn clean verify -Pextended -->
+    <profile>
+      <id>extended</id>
+      <properties>
+        <excludedGroups>proof</excludedGroups>
+        <format-check.phase>validate</format-check.phase>
+      </properties>
     </profile>
     <!-- Runs only the tests marked with @Proof: mvn verify -Pproof -->
     <profile>
@@ -449,7 +457,7 @@
             <artifactId>maven-javadoc-plugin</artifactId>
             <version>3.12.0</version>
             <configuration>
-              <!-- The compiler has already run doclint. -->
+              <!-- The profile "extended" runs doclint. -->
               <doclint>none</doclint>
               <quiet>true</quiet>
               <notimestamp>true</notimestamp>
@@ -482,7 +490,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with: mvn spotless:apply -->
+      <!-- The formatter depends on compiler internals, so formatting is checked on one JDK only. Fix with: mvn spotless:apply -Pextended -->
       <id>format</id>
       <activation>
         <jdk>[17,18)</jdk>
@@ -500,8 +508,7 @@
               <java>
                 <includes>
                   <include>src/*/java/**/*.java</include>
-                  <!-- A parent formats the modules of the profile "compatibility", which is usually inactive. -->
-                  <include>boot3/src/*/java/**/*.java</include>
+                  <!-- A parent formats the modules that only the profile "proof" builds. -->
                   <include>compatibility/boot-versions/src/**/*.java</include>
                   <include>compatibility/web-servers/src/**/*.java</include>
                 </includes>
@@ -514,7 +521,6 @@
               <pom>
                 <includes>
                   <include>pom.xml</include>
-                  <include>boot3/pom.xml</include>
                   <include>compatibility/*/pom.xml</include>
                 </includes>
                 <sortPom>
@@ -531,7 +537,7 @@
                 <goals>
                   <goal>check</goal>
                 </goals>
-                <phase>validate</phase>
+                <phase>${format-check.phase}</phase>
               </execution>
             </executions>
           </plugin>

@@ -16,12 +16,7 @@
   <modules>
     <module>support</module>
     <module>faults/simulator</module>
-    <module>project-checks</module>
     <module>integration</module>
-    <module>compatibility/annotations</module>
-    <module>faults/sample-cluster</module>
-    <module>faults/campaign</module>
-    <module>benchmarks</module>
   </modules>
 
   <properties>
@@ -29,17 +24,26 @@
   </properties>
 
   <profiles>
-    <!-- Adds the other versions of Spring Boot, the user applications and the web servers: mvn verify -Pcompatibility -->
+    <!-- The further modules of .ci/run. -->
     <profile>
-      <id>compatibility</id>
-      <activation>
-        <property>
-          <name>env.COMPATIBILITY_TESTS</name>
-          <value>true</value>
-        </property>
-      </activation>
+      <id>extended</id>
       <modules>
+        <module>project-checks</module>
         <module>integration/boot3</module>
+        <module>compatibility/annotations</module>
+        <module>compatibility/user-app/4.2</module>
+        <module>faults/sample-cluster</module>
+        <module>faults/campaign</module>
+        <module>benchmarks</module>
+      </modules>
+    </profile>
+    <!-- The further modules of .ci/proof. -->
+    <profile>
+      <id>proof</id>
+      <modules>
+        <module>project-checks</module>
+        <module>integration/boot3</module>
+        <module>compatibility/annotations</module>
         <module>compatibility/annotations/boot3</module>
         <module>compatibility/user-app/3.5</module>
         <module>compatibility/user-app/4.0</module>
@@ -52,6 +56,17 @@
         <module>compatibility/boot-versions</module>
         <module>compatibility/web-servers-boot4</module>
         <module>compatibility/web-servers</module>
+        <module>faults/sample-cluster</module>
+        <module>faults/campaign</module>
+      </modules>
+    </profile>
+    <!-- For the scripts of the fault campaign and the benchmarks. -->
+    <profile>
+      <id>tools</id>
+      <modules>
+        <module>faults/sample-cluster</module>
+        <module>faults/campaign</module>
+        <module>benchmarks</module>
       </modules>
     </profile>
   </profiles>

@@ -15,7 +15,7 @@
 
   <modules>
     <module>boot4</module>
-    <!-- The profile "compatibility" adds boot3. -->
+    <!-- The profile "extended" adds boot3. -->
   </modules>
 
   <dependencies>

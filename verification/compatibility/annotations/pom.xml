@@ -16,7 +16,7 @@
 
   <modules>
     <module>boot4</module>
-    <!-- The profile "compatibility" adds boot3. -->
+    <!-- The profile "proof" adds boot3. -->
   </modules>
 
   <properties>
