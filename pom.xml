@@ -508,9 +508,10 @@
               <java>
                 <includes>
                   <include>src/*/java/**/*.java</include>
-                  <!-- A parent formats the modules that only the profile "proof" builds. -->
+                  <!-- A parent formats the modules that the profile "extended" does not build. -->
                   <include>compatibility/boot-versions/src/**/*.java</include>
                   <include>compatibility/web-servers/src/**/*.java</include>
+                  <include>summary/src/**/*.java</include>
                 </includes>
                 <palantirJavaFormat>
                   <version>${palantir-java-format.version}</version>

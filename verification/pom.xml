@@ -24,6 +24,16 @@
   </properties>
 
   <profiles>
+    <!-- Active unless one of the other profiles is. -->
+    <profile>
+      <id>summary</id>
+      <activation>
+        <activeByDefault>true</activeByDefault>
+      </activation>
+      <modules>
+        <module>summary</module>
+      </modules>
+    </profile>
     <!-- The further modules of .ci/run. -->
     <profile>
       <id>extended</id>

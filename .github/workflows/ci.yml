@@ -46,7 +46,7 @@ jobs:
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
-      # Without micromamba, the tests with MySQL, Kubernetes and Docker Compose are skipped.
+      # .ci/install takes MySQL, Kubernetes and Docker Compose from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -1,5 +1,6 @@
 package org.hatask;
 
+import org.hatask.support.process.Programs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -21,14 +22,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(240)
 class ReverseProxyTest {
 
-    private static final Path NGINX = Path.of("/usr/sbin/nginx");
-
     @TempDir
     Path directory;
 
     @Test
     void linksPassTheProxyAndItsStatus502DoesNotDeposeTheMaster() throws Exception {
-        assumeTrue(Files.isExecutable(NGINX), "nginx is not installed");
         TestCertificates certificates =
                 new TestCertificates(directory).authority("ca").issue("proxy", "ca", "ip:127.0.0.1");
         int port = FreePorts.one();
@@ -88,7 +86,7 @@ class ReverseProxyTest {
                         write("proxy.pem", certificates.certificatePem("proxy")),
                         write("proxy.key", certificates.keyPem("proxy")),
                         upstream));
-        return new ProcessBuilder(NGINX.toString(), "-p", directory + "/", "-c", configuration.toString())
+        return new ProcessBuilder(Programs.assumeInstalled("nginx"), "-p", directory + "/", "-c", configuration.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("nginx.log").toFile())
                 .start();

@@ -1,5 +1,9 @@
 package org.hatask.internal.metrics;
 
+import java.nio.file.Path;
+import java.util.List;
+import org.hatask.support.Extended;
+import org.hatask.support.process.Programs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -15,20 +19,15 @@ class AlertRulesTest {
     private static final Pattern ALERT = Pattern.compile("alert: (\\w+)");
 
     @Test
-    @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool#isAvailable",
-            disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
+    @Extended
     void prometheusUnderstandsThem() throws Exception {
-        assertThat(Promtool.run("check", "rules", Documented.ALERTS.toString())).contains("SUCCESS");
+        assertPromtoolAccepts("check", Documented.ALERTS);
     }
 
     @Test
-    @EnabledIf(
-            value = "org.hatask.internal.metrics.Promtool#isAvailable",
-            disabledReason = "there is no promtool here; on Debian: apt-get install --no-install-recommends prometheus")
+    @Extended
     void theyFireWhenTheyShouldAndNotWhenTheyShouldNot() throws Exception {
-        assertThat(Promtool.run("test", "rules", Documented.ALERT_TESTS.toString()))
-                .contains("SUCCESS");
+        assertPromtoolAccepts("test", Documented.ALERT_TESTS);
     }
 
     @Test
@@ -50,5 +49,12 @@ class AlertRulesTest {
                         .map((MatchResult match) -> match.group(1)))
                 .isNotEmpty()
                 .allSatisfy(alert -> assertThat(rules).contains("alert: " + alert + "\n"));
+    }
+
+    private static void assertPromtoolAccepts(String command, Path rules) {
+        Programs.Result result = Programs.run(List.of(Programs.assumeInstalled("promtool"), command, "rules", rules.toString()));
+
+        assertThat(result.status()).as(result.output()).isZero();
+        assertThat(result.output()).contains("SUCCESS");
     }
 }

@@ -1,5 +1,7 @@
 package org.hatask.internal.link;
 
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Dials from a JVM whose operating system reports errors in Chinese. */
+@EnabledOnOs(OS.LINUX)
 class HostLanguageTest {
 
     private static final String LOCALE = "zh_CN.UTF-8";
@@ -32,10 +35,10 @@ class HostLanguageTest {
 
     @BeforeAll
     static void compileLocale() {
-        assumeTrue(
-                Files.exists(Path.of("/usr/share/i18n/locales/zh_CN"))
-                        && Files.exists(Path.of("/usr/share/locale/zh_CN/LC_MESSAGES/libc.mo")),
-                "There is no Chinese locale on this machine. See .ci/install");
+        if (!Files.exists(Path.of("/usr/share/i18n/locales/zh_CN"))
+                || !Files.exists(Path.of("/usr/share/locale/zh_CN/LC_MESSAGES/libc.mo"))) {
+            throw Programs.missing("The Chinese locale");
+        }
         String target = directory.resolve(LOCALE).toString();
         Programs.Result result = Programs.run(List.of("localedef", "-i", "zh_CN", "-f", "UTF-8", target));
         assertThat(result.status()).as(result.output()).isZero();

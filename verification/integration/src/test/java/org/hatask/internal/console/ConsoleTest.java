@@ -293,7 +293,6 @@ class ConsoleTest {
 
     @BeforeAll
     static void start() throws Exception {
-        assumeTrue(Browser.isAvailable(), "there is no Chromium on this machine");
         nodes = new TestNodes(
                         Application.class,
                         "ha.console.enabled=true",

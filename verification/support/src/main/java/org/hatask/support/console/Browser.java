@@ -1,5 +1,6 @@
 package org.hatask.support.console;
 
+import org.hatask.support.process.Programs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -65,25 +66,16 @@ public final class Browser implements AutoCloseable {
         List.of("Page.enable", "Runtime.enable", "Log.enable").forEach(method -> command(method, Map.of()));
     }
 
-    /**
-     * Returns whether Chromium is installed. Always true in CI, so that a missing browser fails the tests instead of
-     * skipping them.
-     */
-    public static boolean isAvailable() {
-        return "true".equals(System.getenv("CI")) || find().isPresent();
-    }
-
+    /** Starts Chromium. A missing browser skips the test, and fails it in CI. */
     public static Browser start() throws IOException {
-        Path chromium = find().orElseThrow(
-                        () -> new AssertionError("There is no Chromium on this machine. Install it, on Debian with:"
-                                + " apt-get install --no-install-recommends chromium"));
+        String chromium = Programs.assumeInstalled("chromium", "chromium-browser", "google-chrome");
         Path profile = Files.createTempDirectory("chromium");
         Process process = new ProcessBuilder(
                         "sh",
                         "-c",
                         PIPES,
                         "sh",
-                        chromium.toString(),
+                        chromium,
                         "--headless=new",
                         "--remote-debugging-pipe",
                         "--user-data-dir=" + profile,
@@ -97,14 +89,6 @@ public final class Browser implements AutoCloseable {
                 .redirectError(ProcessBuilder.Redirect.DISCARD)
                 .start();
         return new Browser(process, profile);
-    }
-
-    private static Optional<Path> find() {
-        return Stream.of(System.getenv("PATH").split(":"))
-                .flatMap(place -> Stream.of("chromium", "chromium-browser", "google-chrome")
-                        .map(name -> Path.of(place, name)))
-                .filter(Files::isExecutable)
-                .findFirst();
     }
 
     /** Loads a page and waits until loading is complete. */

@@ -1,5 +1,6 @@
 package org.hatask.support.jdbc;
 
+import org.hatask.support.process.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -12,35 +13,27 @@ import java.util.stream.Stream;
 
 /** The database servers that tests can start from locally installed binaries. */
 public enum DatabaseKind {
-    POSTGRESQL("postgres", "On Debian: apt-get install --no-install-recommends postgresql"),
-    MARIADB("mariadbd", "On Debian: apt-get install --no-install-recommends mariadb-server"),
+    POSTGRESQL("postgres"),
+    MARIADB("mariadbd"),
     /** Started in front of a PostgreSQL server by {@link DatabaseServer#pgBouncer}. */
-    PGBOUNCER("pgbouncer", "On Debian: apt-get install --no-install-recommends pgbouncer"),
-    /** Debian has no package for MySQL. */
-    MYSQL(
-            "mysqld",
-            "Unpack MySQL's own archive as /usr/local/mysql, or install it there from conda-forge, as .ci/install does");
+    PGBOUNCER("pgbouncer"),
+    MYSQL("mysqld");
 
     private static final Path DEBIAN_POSTGRESQL = Path.of("/usr/lib/postgresql");
 
     private final String server;
-    private final String installHint;
 
-    DatabaseKind(String server, String installHint) {
+    DatabaseKind(String server) {
         this.server = server;
-        this.installHint = installHint;
     }
 
-    /**
-     * Returns whether tests for this server run. In CI a missing server, except MySQL, fails the tests instead of skipping
-     * them.
-     */
+    /** Returns whether tests for this server run. In CI, a missing server fails the tests instead of skipping them. */
     boolean isExpected() {
-        return find(server).isPresent() || this != MYSQL && "true".equals(System.getenv("CI"));
+        return find(server).isPresent() || Programs.areRequired();
     }
 
     String missingMessage() {
-        return "There is no " + server + " on this machine. " + installHint;
+        return Programs.missingMessage(server);
     }
 
     Path server() {
@@ -49,17 +42,12 @@ public enum DatabaseKind {
 
     /** Finds a program that is installed with the server. */
     Path binary(String name) {
-        return find(name).orElseThrow(() -> new AssertionError(missingMessage()));
+        return find(name).orElseThrow(() -> Programs.missing(name));
     }
 
     /** Searches the PATH and the default locations of Debian and MySQL. Ignores links to a program with another name. */
     private static Optional<Path> find(String binary) {
-        List<Path> places = new ArrayList<>();
-        for (String place : System.getenv("PATH").split(":")) {
-            places.add(Path.of(place));
-        }
-        places.add(Path.of("/usr/sbin"));
-        places.add(Path.of("/usr/local/mysql/bin"));
+        List<Path> places = new ArrayList<>(Programs.places().toList());
         if (Files.isDirectory(DEBIAN_POSTGRESQL)) {
             try (Stream<Path> versions = Files.list(DEBIAN_POSTGRESQL)) {
                 versions.sorted(Comparator.reverseOrder())

@@ -1,5 +1,7 @@
 package org.hatask.support.process;
 
+import org.opentest4j.TestAbortedException;
+import java.io.File;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import java.io.IOException;
@@ -14,21 +16,43 @@ import java.util.stream.Stream;
 /** Finds and runs the programs that {@code .ci/install} installs. */
 public final class Programs {
 
-    private static final String MORE_PLACES = ":/usr/sbin:/usr/local/kubernetes/bin:/usr/local/docker-compose/bin";
+    private static final List<String> MORE_PLACES =
+            List.of("/usr/sbin", "/usr/local/mysql/bin", "/usr/local/kubernetes/bin", "/usr/local/docker-compose/bin");
 
     /** @param output standard output and standard error */
     public record Result(int status, String output) {}
 
     private Programs() {}
 
-    /** Returns the path of a program, or skips the test if the program is missing. */
-    public static String assumeInstalled(String name) {
-        return Stream.of((System.getenv("PATH") + MORE_PLACES).split(":"))
-                .map(place -> Path.of(place, name))
+    /** Returns the path of a program that has one of these names. A missing program skips the test, and fails it in CI. */
+    public static String assumeInstalled(String... names) {
+        return places().flatMap(place -> Stream.of(names).map(place::resolve))
                 .filter(Files::isExecutable)
                 .map(Path::toString)
                 .findFirst()
-                .orElseGet(() -> abort("There is no " + name + " on this machine. See .ci/install"));
+                .orElseThrow(() -> missing(names[0]));
+    }
+
+    /** Returns the exception that skips a test because something is not installed, or that fails the test in CI. */
+    public static RuntimeException missing(String name) {
+        return areRequired()
+                ? new IllegalStateException(missingMessage(name))
+                : new TestAbortedException(missingMessage(name));
+    }
+
+    public static String missingMessage(String name) {
+        return name + " is not installed. On Debian, run .ci/install";
+    }
+
+    /** Returns whether this build runs in CI, where no test may be skipped for a missing program. */
+    public static boolean areRequired() {
+        return "true".equals(System.getenv("CI"));
+    }
+
+    /** Returns the directories of the PATH, and those that {@code .ci/install} fills. */
+    public static Stream<Path> places() {
+        return Stream.concat(Stream.of(System.getenv("PATH").split(File.pathSeparator)), MORE_PLACES.stream())
+                .map(Path::of);
     }
 
     /** Runs a command until it exits. */

@@ -1,5 +1,8 @@
 package org.hatask.support.process;
 
+import org.hatask.support.Extended;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +14,8 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 
+@EnabledOnOs(OS.LINUX)
+@Extended
 class JavaProcessSignalsTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -1,5 +1,8 @@
 package org.hatask.support.process;
 
+import org.hatask.support.Extended;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +14,8 @@ import org.hatask.support.Polling;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@EnabledOnOs(OS.LINUX)
+@Extended
 class JavaProcessTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
