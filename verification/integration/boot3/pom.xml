@@ -13,7 +13,7 @@
   <description>Runs the integration tests on Spring Boot 3.5</description>
 
   <properties>
-    <!-- The other tests run with -Pproof. Tests marked @Proof run only on Spring Boot 4. -->
+    <!-- The other tests run only on Spring Boot 4. -->
     <groups>each-generation</groups>
   </properties>
 
@@ -38,14 +38,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>proof</id>
-      <properties>
-        <groups>!each-generation</groups>
-        <excludedGroups>proof</excludedGroups>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -1,14 +1,233 @@
 package org.hatask;
 
+import java.util.ArrayList;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.context.ApplicationContext;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.BeforeEach;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.actuator.HaReport;
+import org.hatask.internal.actuator.HaEndpoint;
+import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.UUID;
+import java.util.Map;
+import java.util.List;
+import java.time.Duration;
+import java.sql.Connection;
+import java.io.IOException;
+import jakarta.persistence.EntityManagerFactory;
+import com.zaxxer.hikari.HikariDataSource;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.hatask.TaskState.SUCCEEDED;
+import static org.hatask.TaskState.FAILED;
+import static org.hatask.TaskState.CANCELLED;
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.assertThat;
 import org.hatask.support.EachGeneration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 
+/** Adds the cases that do not depend on the database. */
 @HaClusterTest(nodes = 0, classes = CommitApplication.class)
 @EachGeneration
 class H2CommitBoundaryTest extends CommitBoundaryTest {
 
     H2CommitBoundaryTest(HaTestCluster cluster) {
         super(cluster, "jdbc:h2:mem:commit-boundary", "sa");
+    }
+
+    Stream<Case> springCases() {
+ return Stream.of(
+                new Case("on the class", "onClass", SUCCEEDED, "SUCCEEDED", this::writeStateAtCommit),
+                new Case("another data source", "other", SUCCEEDED, "RUNNING", this::writeStateAtCommit),
+                new Case(
+                        "a transaction that the method starts",
+                        "none",
+                        SUCCEEDED,
+                        "RUNNING",
+                        () -> inNewTransaction(this::writeStateAtCommit)),
+                new Case("a flush that fails", "jpa", FAILED, "", () -> {
+                    write("a");
+                    persist(null);
+                }),
+                new Case("a future that completes later", "future", SUCCEEDED, "RUNNING", () -> {
+                    returned = new CompletableFuture<>();
+                    writeStateAtCommit();
+                    afterCommit(() -> returned.complete("late"));
+                }),
+                new Case("a failed future", "future", FAILED, "", () -> {
+                    write("a");
+                    returned = CompletableFuture.failedFuture(new IllegalStateException());
+                }),
+                new Case("an unchecked exception", "plain", FAILED, "", () -> {
+                    write("a");
+                    crash();
+                }),
+                new Case("a snooze", "plain", SUCCEEDED, "a", () -> {
+                    write("a");
+                    if (first.getAndSet(false)) {
+                        throw new SnoozeException(Duration.ZERO);
+                    }
+                }),
+                new Case("a checked exception", "twice", FAILED, "a a", () -> {
+                    write("a");
+                    throw new IOException();
+                }),
+                new Case("setRollbackOnly", "plain", SUCCEEDED, "", () -> {
+                    write("a");
+                    TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
+                }),
+                new Case("an inner REQUIRES_NEW", "twice", SUCCEEDED, "a inner inner", () -> {
+                    write("a");
+                    inNewTransaction(() -> write("inner"));
+                    crashOnce();
+                }),
+                new Case("an exception after the commit", "twice", SUCCEEDED, "a", () -> {
+                    write("a");
+                    afterCommit(this::crash);
+                }),
+                new Case("retry advice after a rollback", "advised", SUCCEEDED, "SUCCEEDED a", () -> {
+                    write("a");
+                    crashOnce();
+                    writeStateAtCommit();
+                }),
+                new Case("retry advice after the commit", "advised", SUCCEEDED, "a", () -> {
+                    write("a");
+                    afterCommit(this::crash);
+                }),
+                new Case("retry advice after a lost response", "advised", SUCCEEDED, "a", () -> {
+                    write("a");
+                    loseResponseOnce();
+                }),
+                new Case(
+                        "a lost session with onNodeLoss = FAIL",
+                        "atMostOnce",
+                        FAILED,
+                        "",
+                        () -> inNewTransaction(this::writeAfterLostSession)),
+                new Case("a confirmed cancellation with JPA", "jpa", CANCELLED, "", () -> {
+                    persist("a");
+                    cancel();
+                }),
+                new Case("a cancellation before a checked exception", "plain", CANCELLED, "", () -> {
+                    write("a");
+                    cancel();
+                    throw new IOException();
+                }),
+                new Case("a return after the timeout", "timed", FAILED, "", () -> {
+                    write("a");
+                    catchThrowable(new CountDownLatch(1)::await);
+                }),
+                new Case(
+                        "one JPA transaction per page",
+                        "none",
+                        SUCCEEDED,
+                        "0 1 2",
+                        () -> pages(page -> in("jpa", PROPAGATION_REQUIRES_NEW, page))),
+                new Case("pages without a transaction", "none", SUCCEEDED, "0 1 2", () -> pages(Runnable::run)),
+                new Case(
+                        "pages on another data source",
+                        "none",
+                        SUCCEEDED,
+                        "0 1 1 2",
+                        () -> pages(page -> in("other", PROPAGATION_REQUIRES_NEW, page))),
+                new Case(
+                        "another data source inside the transaction",
+                        "twice",
+                        SUCCEEDED,
+                        "0 1 2",
+                        () -> pages(page -> in("other", PROPAGATION_REQUIRES_NEW, page))),
+                new Case("a checkpoint after a rollback", "none", SUCCEEDED, "0 1", () -> {
+                    inNewTransaction(() -> page(0));
+                    catchThrowable(() -> inNewTransaction(() -> {
+                        page(1);
+                        crash();
+                    }));
+                    page(nextPage());
+                }),
+                new Case("a checkpoint after a lost response", "none", SUCCEEDED, "0 1", () -> {
+                    loseResponseOnce();
+                    catchThrowable(() -> inNewTransaction(() -> page(nextPage())));
+                    page(nextPage());
+                }));
+    }
+
+    @ParameterizedTest
+    @MethodSource("springCases")
+    void theBoundaryFollowsTheRulesOfSpring(Case given) {
+        theBoundary(given);
+    }
+
+    @Test
+    void aTaskIsStoredOnlyIfItsSubmitterCommits() {
+        List<String> ids = new ArrayList<>();
+        catchThrowable(() -> inNewTransaction(() -> {
+            ids.add(submit("plain", () -> write("rolledBack")));
+            crash();
+        }));
+        inNewTransaction(() -> ids.add(submit("plain", () -> write("committed"))));
+
+        assertEnds(ids.get(1), SUCCEEDED, "committed");
+        assertThat(tasks.find(ids.get(0))).isEmpty();
+    }
+
+    @Test
+    void theResultOfACompletedFutureIsCommitted() {
+        returned = CompletableFuture.completedFuture("result");
+        String id = submit("future", this::writeStateAtCommit);
+
+        assertEnds(id, SUCCEEDED, "SUCCEEDED");
+        assertThat(tasks.result(id, String.class)).succeedsWithin(LONG).isEqualTo("result");
+    }
+
+    @Test
+    void aCallOfTheSameMethodIsAnotherTask() {
+        register("inner", () -> write("inner"));
+
+        assertEnds(
+                submit("twice", () -> {
+                    node.getBean(CommitApplication.Tasks.class).twice("inner");
+                    crashOnce();
+                }),
+                SUCCEEDED,
+                "inner");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "EXACTLY_ONCE, plain jpa onClass listener scheduled",
+        "EXACTLY_ONCE_IF_COMPLETE, future",
+        "AT_LEAST_ONCE, none other readOnly supports",
+        "AT_MOST_ONCE, atMostOnce"
+    })
+    void theEndpointShowsThePromise(HaReport.Promise promise, String names) {
+        assertPromise(promise, names);
     }
 }

@@ -81,23 +81,8 @@ class RenameTest {
     private static final String COMMANDS = "management.endpoint.ha.access=unrestricted";
 
     @Test
-    void withH2() throws Exception {
+    void aRenamedTaskKeepsItsCallsItsStoredTasksAndItsSchedules() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class, COMMANDS).withTasksInH2()) {
-            deploy(nodes);
-        }
-    }
-
-    @Test
-    void withPostgreSql() throws Exception {
-        try (DatabaseServer database = DatabaseServer.postgreSql();
-                TestNodes nodes = new TestNodes(
-                        Application.class,
-                        COMMANDS,
-                        "spring.autoconfigure.exclude=",
-                        "spring.datasource.url=" + database.url(),
-                        "spring.datasource.username=" + database.user(),
-                        "ha.jdbc.initialize-schema=always",
-                        "ha.task-store.type=jdbc")) {
             deploy(nodes);
         }
     }

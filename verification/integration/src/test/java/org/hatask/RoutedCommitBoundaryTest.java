@@ -1,5 +1,48 @@
 package org.hatask;
 
+import java.util.ArrayList;
+import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.TransactionSystemException;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.jdbc.datasource.DataSourceUtils;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.context.ApplicationContext;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.BeforeEach;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.actuator.HaEndpoint;
+import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import java.util.stream.Collectors;
+import java.util.function.Consumer;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Phaser;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.CompletableFuture;
+import java.util.UUID;
+import java.util.List;
+import java.time.Duration;
+import java.sql.Connection;
+import java.io.IOException;
+import jakarta.persistence.EntityManagerFactory;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_NESTED;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.hatask.TaskState.SUCCEEDED;
+import static org.hatask.TaskState.FAILED;
+import static org.hatask.TaskState.CANCELLED;
+import static org.awaitility.Awaitility.await;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import java.util.Map;
 import javax.sql.DataSource;
@@ -19,7 +62,7 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 @HaClusterTest(
         nodes = 0,
         classes = {CommitApplication.class, RoutedCommitBoundaryTest.Routing.class})
-class RoutedCommitBoundaryTest extends CommitBoundaryTest {
+class RoutedCommitBoundaryTest extends CommitFixture {
 
     private static final String URL = "jdbc:h2:mem:routed-commit;DB_CLOSE_DELAY=-1";
 
@@ -66,13 +109,22 @@ class RoutedCommitBoundaryTest extends CommitBoundaryTest {
             writeStateAtCommit();
         });
 
-        assertEnds(id, TaskState.SUCCEEDED, "RUNNING");
+        assertEnds(id, SUCCEEDED, "RUNNING");
     }
 
-    @Override
     @ParameterizedTest
-    @CsvSource("AT_LEAST_ONCE, plain jpa future")
-    void theEndpointShowsThePromise(HaReport.Promise promise, String names) {
-        super.theEndpointShowsThePromise(promise, names);
+    @ValueSource(strings = {"plain", "jpa"})
+    void aTaskThatIsRoutedToTheStoreCommitsItsSuccess(String task) {
+        assertEnds(submit(task, this::writeStateAtCommit), SUCCEEDED, "SUCCEEDED");
+    }
+
+    @Test
+    void aCheckpointCommitsWithItsPage() {
+        assertEnds(submit("none", () -> pages(this::inNewTransaction)), SUCCEEDED, "0 1 2");
+    }
+
+    @Test
+    void theEndpointDoesNotPromiseExactlyOnce() {
+        assertPromise(HaReport.Promise.AT_LEAST_ONCE, "plain jpa future");
     }
 }

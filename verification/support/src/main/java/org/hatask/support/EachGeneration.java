@@ -8,8 +8,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks a test of behaviour that differs between Spring Boot 3 and 4. {@code mvn verify -Pcompatibility} runs such a test with
- * both generations. The other integration tests run with Spring Boot 3 only in {@code .ci/proof}.
+ * Marks a test of behaviour that differs between Spring Boot 3 and 4. {@code .ci/run} runs such a test with
+ * both generations. The other integration tests run only with Spring Boot 4.
  */
 @Tag("each-generation")
 @Documented

@@ -96,7 +96,14 @@ abstract class BoundedWorkConformanceTest {
     abstract void analyze();
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = "WHILE_SMALL", mode = EnumSource.Mode.EXCLUDE)
+    @Proof
+    void noOperationReadsABacklogWithOtherStatistics(Statistics statistics) {
+        noOperationReadsABacklog(statistics);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = "WHILE_SMALL")
     void noOperationReadsABacklog(Statistics statistics) {
         createTables();
         if (statistics == Statistics.WHILE_EMPTY) {

@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -64,7 +65,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  * tables.
  */
 @ExtendWith(OutputCaptureExtension.class)
-abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
+class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
 
     private static final byte[] OLD = "the key that was until last week".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
@@ -77,7 +78,9 @@ abstract class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest
     private JdbcTemplate jdbc;
     private JdbcTaskStore store;
 
-    abstract DataSource dataSource();
+    private static DataSource dataSource() {
+ return new DriverManagerDataSource("jdbc:h2:mem:encrypted;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000", "sa", "");
+ }
 
     @Override
     protected TaskStore newStore() {
