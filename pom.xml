@@ -39,6 +39,8 @@
 
     <!-- Tests marked with @Extended or @Proof need the profile of the same name. -->
     <excludedGroups>extended,proof</excludedGroups>
+    <!-- The number of test JVMs in modules whose tests wait half of the time for sessions and leases to expire. -->
+    <test.forks>3</test.forks>
     <format-check.phase>none</format-check.phase>
     <!-- Modules with fuzz tests set this to "test" in their proof profile. -->
     <fuzz.phase>none</fuzz.phase>
@@ -409,6 +411,7 @@
       <properties>
         <groups>proof</groups>
         <excludedGroups/>
+        <test.forks>2</test.forks>
       </properties>
     </profile>
     <!-- Adds the sources, Javadoc and signatures that Maven repositories require: mvn deploy -Prelease -Dlibrary -->

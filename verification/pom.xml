@@ -41,7 +41,6 @@
         <module>project-checks</module>
         <module>integration/boot3</module>
         <module>compatibility/annotations</module>
-        <module>compatibility/user-app/4.2</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
         <module>benchmarks</module>
@@ -51,8 +50,6 @@
     <profile>
       <id>proof</id>
       <modules>
-        <module>project-checks</module>
-        <module>integration/boot3</module>
         <module>compatibility/annotations</module>
         <module>compatibility/annotations/boot3</module>
         <module>compatibility/user-app/3.5</module>
@@ -70,10 +67,12 @@
         <module>faults/campaign</module>
       </modules>
     </profile>
-    <!-- For the scripts of the fault campaign and the benchmarks. -->
+    <!-- For .ci/test, and for the scripts of the fault campaign and the benchmarks. -->
     <profile>
       <id>tools</id>
       <modules>
+        <module>project-checks</module>
+        <module>integration/boot3</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
         <module>benchmarks</module>

@@ -12,11 +12,6 @@
   <name>HA Task: coordination</name>
   <description>Membership, election, leases, groups and operator commands on top of a coordination store</description>
 
-  <properties>
-    <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-    <forkCount>3</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

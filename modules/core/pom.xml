@@ -13,8 +13,7 @@
   <description>Dispatches and executes task calls, connects nodes, detects failures and manages the node lifecycle</description>
 
   <properties>
-    <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-    <forkCount>4</forkCount>
+    <forkCount>${test.forks}</forkCount>
   </properties>
 
   <dependencies>

@@ -12,11 +12,6 @@
   <name>HA Task: durable tasks</name>
   <description>Durable tasks and schedules on top of a task store</description>
 
-  <properties>
-    <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-    <forkCount>2</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

@@ -13,8 +13,7 @@
   <description>Coordination, the task store and the fence in a relational database</description>
 
   <properties>
-    <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-    <forkCount>5</forkCount>
+    <forkCount>${test.forks}</forkCount>
   </properties>
 
   <dependencies>

@@ -13,8 +13,7 @@
   <description>Coordination in ZooKeeper, and the embedded servers</description>
 
   <properties>
-    <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-    <forkCount>5</forkCount>
+    <forkCount>${test.forks}</forkCount>
   </properties>
 
   <dependencies>

@@ -177,8 +177,7 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
           <configuration>
-            <!-- Many of these tests mostly wait for sessions and leases to expire. -->
-            <forkCount>4</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <!-- Starts the longest tests first. -->
             <runOrder>reversealphabetical</runOrder>
           </configuration>

@@ -16,10 +16,6 @@
   <artifactId>web-servers</artifactId>
   <name>HA Task: web server tests</name>
 
-  <properties>
-    <forkCount>2</forkCount>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

@@ -12,6 +12,11 @@
   <name>HA Task: tests with other annotations on Spring Boot 3.5</name>
   <description>Runs the tests with other annotations on Spring Boot 3.5</description>
 
+  <properties>
+    <!-- Only .ci/proof builds this module, to repeat the tests that .ci/run runs on Spring Boot 4. -->
+    <groups>!proof</groups>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>org.hatask</groupId>

@@ -24,8 +24,7 @@
     <netty.version>4.1.141.Final</netty.version>
     <jackson-bom.version>2.21.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- The tests usually run on Spring Boot 4.2. This module runs them only with -Pproof. -->
-    <skipTests>true</skipTests>
+    <skipTests>false</skipTests>
     <spring-boot.aot.skip>${skipTests}</spring-boot.aot.skip>
   </properties>
 
@@ -188,13 +187,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>proof</id>
-      <properties>
-        <skipTests>false</skipTests>
-      </properties>
-    </profile>
-  </profiles>
 </project>

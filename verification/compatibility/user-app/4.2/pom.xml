@@ -24,7 +24,6 @@
     <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <excludedGroups>proof</excludedGroups>
     <skipTests>false</skipTests>
     <!-- Failsafe 3.6 ignores skipTests. -->
     <skipITs>${skipTests}</skipITs>
@@ -183,14 +182,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>proof</id>
-      <properties>
-        <groups>proof</groups>
-        <excludedGroups/>
-      </properties>
-    </profile>
-  </profiles>
 </project>

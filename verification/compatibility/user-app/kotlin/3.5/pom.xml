@@ -20,7 +20,6 @@
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <maven.test.skip>true</maven.test.skip>
   </properties>
 
   <dependencies>
@@ -86,12 +85,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <id>proof</id>
-      <properties>
-        <maven.test.skip>false</maven.test.skip>
-      </properties>
-    </profile>
     <profile>
       <!-- The compiler of Kotlin 1.9, which Spring Boot 3.5 manages, does not start on JDK 25. -->
       <id>jdk25</id>

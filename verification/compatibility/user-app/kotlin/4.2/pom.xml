@@ -20,7 +20,6 @@
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <kotlin.compiler.daemon>false</kotlin.compiler.daemon>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <maven.test.skip>false</maven.test.skip>
   </properties>
 
   <dependencies>
@@ -84,13 +83,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>proof</id>
-      <properties>
-        <maven.test.skip>true</maven.test.skip>
-      </properties>
-    </profile>
-  </profiles>
 </project>

@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.hatask.support.Proof;
 import org.hatask.support.RawHttp;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,6 +33,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests that a node sends only names when a member record in ZooKeeper directs the node to an untrusted server. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
+@Proof
 class AddressElsewhereTest {
 
     static class Desk {

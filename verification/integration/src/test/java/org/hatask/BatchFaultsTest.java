@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.FlakyDatabase.Operation;
 import org.hatask.FlakyDatabase.Phase;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -39,6 +40,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @TasksInH2
 @HaClusterTest(nodes = 0, classes = BatchFaultsTest.Application.class)
 @Timeout(900)
+@Extended
 class BatchFaultsTest {
 
     private enum Fault {

@@ -16,6 +16,7 @@ import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -32,6 +33,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 @HaClusterTest(nodes = 0, classes = BatchRecordsTest.Application.class)
 @TasksInH2
 @Timeout(900)
+@Extended
 class BatchRecordsTest {
 
     private static volatile TaskStore store;

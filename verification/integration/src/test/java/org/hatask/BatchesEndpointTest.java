@@ -12,6 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -31,6 +32,7 @@ import org.springframework.stereotype.Component;
 /** Tests how the endpoint and the metrics show batches, and the commands for batches. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@Extended
 class BatchesEndpointTest {
 
     private static final Set<String> BROKEN = ConcurrentHashMap.newKeySet();

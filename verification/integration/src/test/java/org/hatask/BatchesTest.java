@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.BatchJobs.Submitted;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.Timeout;
         classes = {PostgreSqlLimitedTasksTest.Application.class, BatchJobs.class, BatchJobs.Added.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(300)
+@Extended
 class BatchesTest {
 
     static final Duration LONG = Duration.ofSeconds(40);

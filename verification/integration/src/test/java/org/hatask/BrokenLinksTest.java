@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.hatask.LinklessApplication.Desk;
+import org.hatask.support.Proof;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -16,6 +17,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /** Tests the status of nodes that share a database and try to open links, but never succeed. */
 @Timeout(120)
+@Proof
 class BrokenLinksTest {
 
     private static String[] settings(String database) {

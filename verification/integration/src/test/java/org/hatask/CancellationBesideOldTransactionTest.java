@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,7 @@ import org.springframework.stereotype.Component;
         classes = CancellationBesideOldTransactionTest.Application.class,
         nodes = 1,
         properties = "ha.task-store.type=jdbc")
+@Extended
 class CancellationBesideOldTransactionTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(30);

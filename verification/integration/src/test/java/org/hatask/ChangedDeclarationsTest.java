@@ -13,7 +13,7 @@ import javax.sql.DataSource;
 import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.spi.JdbcFence;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -42,6 +42,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @HaClusterTest(classes = ChangedDeclarationsTest.Application.class, nodes = 1)
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Timeout(120)
+@Extended
 class ChangedDeclarationsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);
@@ -234,7 +235,6 @@ class ChangedDeclarationsTest {
         aFrozenNodeLosesNoUpdateOfTheNextVersion("plain", "keyFirst 8", "after the read", cluster);
     }
 
-    @Proof
     @ParameterizedTest
     @CsvSource({
         "plain, keyFirst 8, before the fence",

@@ -21,6 +21,7 @@ import javax.tools.ToolProvider;
 import org.awaitility.core.ThrowingRunnable;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.spi.TaskMigration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -41,6 +42,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 @TasksInH2
 @HaClusterTest(nodes = 0, classes = ChangedTasksTest.Application.class)
 @Timeout(300)
+@Extended
 class ChangedTasksTest {
 
     private static final List<String> LOG = new CopyOnWriteArrayList<>();

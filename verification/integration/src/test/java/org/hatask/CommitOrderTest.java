@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -46,6 +47,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @HaClusterTest(nodes = 0, classes = CommitOrderTest.Application.class)
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Extended
 class CommitOrderTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,6 +31,7 @@ import org.springframework.stereotype.Component;
 /** Tests the data and the commands that the console needs for daily work, over HTTP and with a database. */
 @EachGeneration
 @Timeout(180)
+@Extended
 class ConsoleEndpointTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

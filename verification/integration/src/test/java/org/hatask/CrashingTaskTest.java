@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.springframework.stereotype.Component;
         classes = {EngineAlone.Application.class, CrashingTaskTest.Jobs.class})
 @TasksInH2
 @Timeout(240)
+@Extended
 class CrashingTaskTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

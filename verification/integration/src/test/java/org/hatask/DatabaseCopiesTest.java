@@ -16,6 +16,8 @@ import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
@@ -27,6 +29,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** Runs the commands with which the guide restores, moves and copies a database. */
 @Proof
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@EnabledOnOs(OS.LINUX)
 class DatabaseCopiesTest {
 
     private static final String COPY_AS_CSV = """

@@ -15,6 +15,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -33,6 +34,7 @@ import org.springframework.stereotype.Component;
         classes = {EngineAlone.Application.class, DrainTest.Desk.class})
 @Timeout(120)
 @TasksInH2
+@Extended
 class DrainTest {
 
     private static final Duration SOON = Duration.ofSeconds(15);

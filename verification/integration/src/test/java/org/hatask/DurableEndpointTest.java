@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ import org.springframework.stereotype.Component;
 /** Tests the endpoint's reports and operator commands for durable tasks. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@Extended
 class DurableEndpointTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();

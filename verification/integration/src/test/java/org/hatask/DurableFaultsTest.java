@@ -21,6 +21,7 @@ import org.hatask.FlakyDatabase.Operation;
 import org.hatask.TaskOperator.Attempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +44,7 @@ import org.springframework.stereotype.Component;
         classes = {DurableFaultsTest.Application.class, FlakyDatabase.class},
         properties = {"ha.durable.poll-interval=50ms", "ha.durable.lease=5s", "ha.durable.concurrency=2"})
 @Timeout(120)
+@Extended
 class DurableFaultsTest {
 
     private static final Map<String, FlakyDatabase> LINES = new ConcurrentHashMap<>();

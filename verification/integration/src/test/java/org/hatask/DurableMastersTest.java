@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.ZooKeeper;
+import org.hatask.support.Extended;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.hatask.support.zookeeper.ZooKeeperProxy.SessionCredentials;
 import org.junit.jupiter.api.AfterAll;
@@ -26,6 +27,7 @@ import org.springframework.stereotype.Component;
 
 /** Tests durable tasks while the master changes. Three nodes execute tasks and a fourth node only submits. */
 @Timeout(120)
+@Extended
 class DurableMastersTest {
 
     private static final String SUBMITTER = "d";

@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.springframework.stereotype.Component;
         properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
 @Timeout(120)
 @TasksInH2
+@Extended
 class DurablePlacesTest {
 
     private static final CountDownLatch GATE = new CountDownLatch(1);

@@ -20,6 +20,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -41,6 +42,7 @@ import org.springframework.stereotype.Component;
         classes = DurableStopTest.Application.class,
         properties = {"ha.task-store.type=jdbc", "ha.durable.poll-interval=50ms", "ha.durable.lease=30s"})
 @Timeout(120)
+@Extended
 class DurableStopTest {
 
     private static final String STAYS = "stays";

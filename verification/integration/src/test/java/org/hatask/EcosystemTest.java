@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,7 @@ import org.springframework.context.annotation.Role;
 
 /** Tests that the starter's transitive libraries serve the nodes, and neither expose nor change anything else in an application. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Proof
 class EcosystemTest {
 
     @Configuration(proxyBeanMethods = false)

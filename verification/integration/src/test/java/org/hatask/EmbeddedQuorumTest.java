@@ -28,6 +28,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Tests applications whose embedded quorum is listed at an address that other machines can reach. */
 @Timeout(240)
+@Proof
 class EmbeddedQuorumTest {
 
     private static final Duration LONG = Duration.ofSeconds(90);
@@ -66,7 +67,6 @@ class EmbeddedQuorumTest {
         }
     }
 
-    @Proof
     @Test
     void withRemoteClientsAnUnlistedNodeJoinsAndAStrangerIsRefused() throws Exception {
         String remote = "ha.zookeeper.embedded.remote-clients=true";

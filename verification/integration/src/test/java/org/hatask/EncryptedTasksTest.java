@@ -12,6 +12,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,6 +23,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** An application turns on {@code ha.task-store.encrypt} and changes its key while tasks wait. */
+@Extended
 class EncryptedTasksTest {
 
     private static final String SECRET = "IBAN-DE02";

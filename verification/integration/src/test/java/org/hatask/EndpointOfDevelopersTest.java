@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
@@ -43,6 +44,7 @@ import org.springframework.web.servlet.DispatcherServlet;
 
 /** Tests access to the endpoint with default settings, and to operator commands in an application without a login. */
 @Timeout(180)
+@Extended
 class EndpointOfDevelopersTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.ClassOrderer;
 import org.junit.jupiter.api.Nested;
@@ -53,6 +54,7 @@ import reactor.core.publisher.Mono;
 @ExtendWith(OutputCaptureExtension.class)
 @TestClassOrder(ClassOrderer.OrderAnnotation.class)
 @TestPropertySource(properties = "ha.task-store.type=jdbc")
+@Extended
 class ExistingTestsTest {
 
     static class Stock {

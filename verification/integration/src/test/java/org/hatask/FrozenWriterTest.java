@@ -16,6 +16,7 @@ import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.spi.JdbcFence;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -43,6 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
         properties = {"ha.groups.accounts.partitions=8", "ha.task-store.type=jdbc", "ha.jdbc.initialize-schema=always"})
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Timeout(120)
+@Extended
 class FrozenWriterTest {
 
     private static final Duration SOON = Duration.ofSeconds(25);

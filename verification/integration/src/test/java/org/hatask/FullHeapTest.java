@@ -26,6 +26,8 @@ import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -37,6 +39,7 @@ import org.springframework.context.annotation.Bean;
  */
 @Proof
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@EnabledOnOs(OS.LINUX)
 class FullHeapTest {
 
     private static final int ROUNDS = 4;

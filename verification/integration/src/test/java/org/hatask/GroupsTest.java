@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests the masters of groups and of partitions, which exist in addition to the cluster's master. */
 @HaClusterTest(classes = GroupsTest.Application.class, properties = "ha.groups.accounts.partitions=12")
 @Timeout(120)
+@Extended
 class GroupsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);

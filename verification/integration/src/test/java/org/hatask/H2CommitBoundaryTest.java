@@ -64,7 +64,7 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
     }
 
     Stream<Case> springCases() {
- return Stream.of(
+        return Stream.of(
                 new Case("on the class", "onClass", SUCCEEDED, "SUCCEEDED", this::writeStateAtCommit),
                 new Case("another data source", "other", SUCCEEDED, "RUNNING", this::writeStateAtCommit),
                 new Case(

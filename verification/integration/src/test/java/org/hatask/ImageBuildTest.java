@@ -19,6 +19,8 @@ import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Runs the steps of an image build in a pod, as real processes: AOT processing and a training run. Then starts the result. */
 @Proof
 @Timeout(600)
+@EnabledOnOs(OS.LINUX)
 class ImageBuildTest {
 
     private static final Map<String, String> POD =

@@ -19,6 +19,7 @@ import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -198,7 +199,7 @@ class InterruptedTasksTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void restartsUseUpNoAttemptAndTheTaskContinuesFromItsLastCheckpoint() {
         for (String task : List.of("jobs.plain", "jobs.master")) {
             String id = submit(task, task);
@@ -252,7 +253,7 @@ class InterruptedTasksTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void withFailAnInterruptedTaskIsNotStartedAgainDespiteItsRetry() {
         String id = submit("jobs.once", "once");
 
@@ -354,7 +355,7 @@ class InterruptedTasksTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void nodesThatWereOnlyCutOffDoNotParkATask() {
         String id = submit("jobs.plain", "cut");
 
@@ -372,7 +373,7 @@ class InterruptedTasksTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void aTaskThatIsOnThreeNodesWhenTheyDieIsParked() {
         String id = submit("jobs.plain", "poison");
 

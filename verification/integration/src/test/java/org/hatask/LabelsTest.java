@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -46,6 +47,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         properties = "management.endpoints.web.exposure.include=ha")
 @Timeout(120)
 @TasksInH2
+@Extended
 class LabelsTest {
 
     private static final Duration SOON = Duration.ofSeconds(30);

@@ -20,6 +20,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.process.FreePorts;
 import org.hatask.test.HaClusterTest;
@@ -42,6 +43,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 /** Tests nodes that join and leave the cluster. */
 @HaClusterTest(nodes = 2, classes = LifecycleTest.InMemory.class)
 @Timeout(300)
+@Extended
 class LifecycleTest {
 
     static class Desk {

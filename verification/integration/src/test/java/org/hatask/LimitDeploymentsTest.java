@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.hatask.FlakyDatabase.Operation;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -31,6 +32,7 @@ import org.springframework.context.annotation.Import;
         classes = {LimitDeploymentsTest.Application.class, FlakyDatabase.class})
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@Extended
 class LimitDeploymentsTest {
 
     private static final Duration LONG = Duration.ofSeconds(40);

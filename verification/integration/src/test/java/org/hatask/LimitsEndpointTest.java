@@ -11,6 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
+import org.hatask.support.Extended;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -29,6 +30,7 @@ import org.springframework.stereotype.Component;
 /** Tests how the endpoint, the status and the metrics show limits and halted keys, and the commands for both. */
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
+@Extended
 class LimitsEndpointTest {
 
     private static final CountDownLatch EXPORTS_MAY_FINISH = new CountDownLatch(1);

@@ -25,6 +25,7 @@ import org.hatask.internal.masteronly.ComponentStatus;
 import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -340,6 +341,7 @@ class MasterOnlyTest {
     }
 
     @Test
+    @Extended
     void groupsSpreadOverTheNodesAndASlowStartDelaysOnlyTheTasksOfItsBean(HaTestCluster cluster) {
         BLOCKING.add("start prices n1");
         HaTestNode n1 = cluster.add("n1", "prices=true", "news=true");

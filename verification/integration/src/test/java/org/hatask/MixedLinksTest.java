@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests clusters on ZooKeeper in which some nodes accept links and others do not. */
 @Timeout(120)
+@Proof
 class MixedLinksTest {
 
     private static final String NO_WEB = "spring.main.web-application-type=none";
@@ -76,7 +77,6 @@ class MixedLinksTest {
     }
 
     @Test
-    @Proof
     void linksAreSwitchedOffAndOnAgainInRollingRestarts() throws Exception {
         nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4").withTasksInH2();
         nodes.startAll("n1", "n2");
@@ -96,7 +96,6 @@ class MixedLinksTest {
     }
 
     @ParameterizedTest
-    @Proof
     @ValueSource(strings = {"primary-backup", "master-slave"})
     void anOperatorPromotesANodeWithoutLinks(String topology) throws Exception {
         nodes = new TestNodes(LinklessApplication.class, "ha.topology=" + topology, "ha.groups.accounts.partitions=4")
@@ -115,7 +114,6 @@ class MixedLinksTest {
     }
 
     @Test
-    @Proof
     void theStatusOfANodeThatOnlyCallsDoesNotPromiseDurableTasks() throws Exception {
         nodes = new TestNodes(LinklessApplication.class, "ha.groups.accounts.partitions=4").withTasksInH2();
         HaCluster cluster =

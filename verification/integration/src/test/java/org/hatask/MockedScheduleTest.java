@@ -2,6 +2,7 @@ package org.hatask;
 
 import static org.awaitility.Awaitility.await;
 
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.mockito.Mockito;
@@ -19,6 +20,7 @@ import org.springframework.test.context.bean.override.mockito.MockitoSpyBean;
 @SpringBootTest(classes = MockedScheduleTest.Application.class, properties = Boot.NO_DATABASE)
 @DirtiesContext
 @Timeout(120)
+@Extended
 class MockedScheduleTest {
 
     static class Mocked {

@@ -34,6 +34,7 @@ import org.springframework.security.web.SecurityFilterChain;
 
 /** Tests that two nodes connect with various listen addresses, paths and server settings. */
 @Timeout(120)
+@Proof
 class NetworkingTest {
 
     @Configuration(proxyBeanMethods = false)
@@ -99,7 +100,6 @@ class NetworkingTest {
                 Arguments.of(tls, tls));
     }
 
-    @Proof
     @Test
     void nodesFindEachOtherOverIpv6() throws Exception {
         assumeTrue(NetworkInterface.getByInetAddress(InetAddress.getByName("::1")) != null, "IPv6 is not available");
@@ -126,7 +126,6 @@ class NetworkingTest {
         nodesFindEachOther(all, all);
     }
 
-    @Proof
     @ParameterizedTest
     @MethodSource("settings")
     void nodesFindEachOther(Setting first, Setting second) throws Exception {

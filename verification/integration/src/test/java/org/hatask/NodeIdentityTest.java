@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.List;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.support.Extended;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,6 +31,7 @@ import org.springframework.security.web.SecurityFilterChain;
 /** Tests duplicate, evicted and dismissed nodes with a real ZooKeeper and real links. */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class NodeIdentityTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -16,6 +16,7 @@ import java.util.Base64;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -34,6 +35,7 @@ import org.springframework.security.web.SecurityFilterChain;
 /** Tests operator commands over HTTP in an application with authenticated users. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Extended
 class OperatorEndpointTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -1,5 +1,6 @@
 package org.hatask;
 
+import org.hatask.support.Proof;
 import java.util.ArrayList;
 import org.springframework.transaction.support.TransactionTemplate;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -94,6 +95,7 @@ class PostgreSqlCommitBoundaryTest extends ServerCommitBoundaryTest {
     }
 
     @Test
+    @Proof
     void aTaskOutlastsAKeyThatIsLockedBeyondTheStatementTimeout() {
         register(run, () -> write("next"));
         Runnable followUp =

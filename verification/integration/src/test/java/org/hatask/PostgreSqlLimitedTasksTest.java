@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -26,6 +27,7 @@ import org.springframework.transaction.support.TransactionTemplate;
         nodes = 0,
         classes = {PostgreSqlLimitedTasksTest.Application.class, LimitedTasks.class})
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -11,6 +11,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.time.Duration;
 import java.util.List;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.process.FreePorts;
@@ -25,6 +26,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests that the status and the log of both nodes explain why one node cannot connect to another. */
 @Timeout(240)
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class ReachabilityTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
@@ -52,6 +54,7 @@ class ReachabilityTest {
     }
 
     @Test
+    @Proof
     void withoutAnyLinkBothNodesNameTheAddressAndTheRemedyUntilThePortsAreMapped(CapturedOutput output)
             throws Exception {
         List<Integer> ports = FreePorts.several(2);

@@ -9,6 +9,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse.BodyHandlers;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -25,6 +26,7 @@ import reactor.core.publisher.Mono;
 /** Tests a primary and its cold backup, both WebFlux applications on Netty with a base path. */
 @Timeout(120)
 @EachGeneration
+@Extended
 class ReactiveApplicationTest {
 
     @Component

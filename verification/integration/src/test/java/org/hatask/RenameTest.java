@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.awaitility.core.ConditionFactory;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskQuery;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,8 +29,8 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests a rollout and a rollback of a version that renames all tasks. */
-@Proof
 @Timeout(300)
+@Extended
 class RenameTest {
 
     private static final List<Instant> RUNS = new CopyOnWriteArrayList<>();

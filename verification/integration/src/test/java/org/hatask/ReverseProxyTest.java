@@ -1,9 +1,7 @@
 package org.hatask;
 
-import org.hatask.support.process.Programs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +11,7 @@ import org.hatask.support.Proof;
 import org.hatask.support.TestCertificates;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.Programs;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -86,7 +85,8 @@ class ReverseProxyTest {
                         write("proxy.pem", certificates.certificatePem("proxy")),
                         write("proxy.key", certificates.keyPem("proxy")),
                         upstream));
-        return new ProcessBuilder(Programs.assumeInstalled("nginx"), "-p", directory + "/", "-c", configuration.toString())
+        return new ProcessBuilder(
+                        Programs.assumeInstalled("nginx"), "-p", directory + "/", "-c", configuration.toString())
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("nginx.log").toFile())
                 .start();

@@ -47,6 +47,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.util.Map;
 import javax.sql.DataSource;
 import org.hatask.internal.actuator.HaReport;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,8 @@ import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
         nodes = 0,
         classes = {CommitApplication.class, RoutedCommitBoundaryTest.Routing.class})
 class RoutedCommitBoundaryTest extends CommitFixture {
+@Extended
+class RoutedCommitBoundaryTest extends CommitBoundaryTest {
 
     private static final String URL = "jdbc:h2:mem:routed-commit;DB_CLOSE_DELAY=-1";
 

@@ -12,6 +12,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.codec.SampleExceptions;
 import org.hatask.internal.codec.SampleValues;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -21,6 +22,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Checks that a local call, a remote call and a durable task behave the same. */
 @Timeout(180)
+@Extended
 class SameEverywhereTest {
 
     static final AtomicInteger RUNS = new AtomicInteger();

@@ -17,6 +17,7 @@ import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.durable.model.KeyHash;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Proof;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -31,6 +32,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests schedules without a task store on a real ZooKeeper server. */
 @Timeout(180)
+@Proof
 class SchedulesOnZooKeeperTest {
 
     private static final List<Start> STARTS = new CopyOnWriteArrayList<>();

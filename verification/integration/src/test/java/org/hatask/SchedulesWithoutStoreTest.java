@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,6 +42,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         classes = SchedulesWithoutStoreTest.Application.class,
         properties = {"ha.task-store.type=none", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
+@Extended
 class SchedulesWithoutStoreTest {
 
     private static final String EVERY_SECOND = "cron=* * * * * *";

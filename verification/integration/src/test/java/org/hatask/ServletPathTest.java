@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import org.hatask.internal.node.Engine;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -16,6 +17,7 @@ import org.springframework.security.web.SecurityFilterChain;
 /** Tests that nodes accept links if no servlet of the application is mapped to {@code /ha/link}. */
 @Timeout(120)
 @EachGeneration
+@Extended
 class ServletPathTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -20,6 +20,8 @@ import org.hatask.support.Proof;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -35,6 +37,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** A real process with default settings gets SIGTERM while every step of its shutdown has something to wait for. */
 @Proof
 @Timeout(240)
+@EnabledOnOs(OS.LINUX)
 class ShutdownTimeTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -21,6 +21,7 @@ import java.util.List;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -49,6 +50,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Tests links and the endpoint with several Spring Security configurations. */
 @HaClusterTest(nodes = 2, classes = SpringSecurityTest.MethodRules.class)
 @Timeout(180)
+@Extended
 class SpringSecurityTest {
 
     @RestController

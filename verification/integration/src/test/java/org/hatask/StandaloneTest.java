@@ -21,6 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -46,6 +47,7 @@ import org.springframework.test.context.MergedContextConfiguration;
 
 /** Checks that a {@link SpringBootTest} without cluster settings runs as a single-node cluster. */
 @Timeout(120)
+@Extended
 class StandaloneTest {
 
     static class Shop {

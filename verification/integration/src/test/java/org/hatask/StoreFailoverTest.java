@@ -19,6 +19,8 @@ import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -28,6 +30,7 @@ import org.springframework.stereotype.Component;
 /** Tests running tasks while PostgreSQL, which also coordinates the nodes, fails. The nodes have default settings. */
 @Proof
 @Timeout(300)
+@EnabledOnOs(OS.LINUX)
 class StoreFailoverTest {
 
     private static final List<String> NAMES = List.of("plain", "once", "ordered");

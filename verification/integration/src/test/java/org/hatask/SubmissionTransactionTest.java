@@ -38,6 +38,7 @@ import javax.sql.DataSource;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -81,6 +82,7 @@ import org.springframework.transaction.support.TransactionTemplate;
  */
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class SubmissionTransactionTest {
 
     private static final String TASK = "echo";

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.SpringBootConfiguration;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -14,6 +15,7 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Bean;
 
+@Extended
 class SupervisionTest {
 
     @SpringBootConfiguration

@@ -41,6 +41,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests links over TLS with certificates like those that an administrator creates. */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
+@Proof
 class TlsTest {
 
     @Configuration(proxyBeanMethods = false)
@@ -144,7 +145,6 @@ class TlsTest {
         WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
     }
 
-    @Proof
     @Test
     void withoutTheRequiredClientCertificateThereIsNoLinkAndTheLogGivesARemedy(CapturedOutput output) throws Exception {
         List<String> bundles = new ArrayList<>(bundle("server", "node", "ca"));
@@ -161,7 +161,6 @@ class TlsTest {
         assertThat(links("n1")).isZero();
     }
 
-    @Proof
     @Test
     void anInvalidCertificatePreventsTheLinkAndIsLoggedOnceWithARemedy(CapturedOutput output) throws Exception {
         nodes.start("n1", with(bundle("node", "node", "ca"), "server.ssl.bundle=node"));
@@ -212,7 +211,6 @@ class TlsTest {
                         + "): the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS"));
     }
 
-    @Proof
     @Test
     void aCertificateThatIsRenewedWhileTheNodesRunIsTheOneOfNewLinks() throws Exception {
         Path live = Files.createDirectory(directory.resolve("live"));

@@ -6,6 +6,7 @@ import static org.hatask.BatchesTest.eventually;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import javax.sql.DataSource;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -29,6 +30,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @TasksInH2
 @HaClusterTest(nodes = 1, classes = TransactionalParentTest.Application.class)
 @Timeout(200)
+@Extended
 class TransactionalParentTest {
 
     private static volatile CompletableFuture<Void> committed;

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
+import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -16,6 +17,7 @@ import org.springframework.context.annotation.Configuration;
 /** Checks that an unresolvable ZooKeeper host name is logged once and clearly, although the client retries every second. */
 @Timeout(120)
 @ExtendWith(OutputCaptureExtension.class)
+@Proof
 class UnknownHostTest {
 
     @Configuration(proxyBeanMethods = false)

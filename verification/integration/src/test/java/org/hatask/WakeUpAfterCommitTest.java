@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -16,6 +17,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests the wake-up over real links and with a real database. The worker does not poll during the test. */
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class WakeUpAfterCommitTest {
 
     @Configuration(proxyBeanMethods = false)

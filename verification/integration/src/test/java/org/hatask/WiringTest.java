@@ -6,6 +6,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.WebApplicationType;
@@ -17,6 +18,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Checks what the starter costs an application that uses few of its features. */
 @Timeout(240)
+@Extended
 class WiringTest {
 
     static class Desk {

@@ -16,6 +16,7 @@ import org.hatask.LinklessApplication.Desk;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -29,6 +30,7 @@ import org.springframework.boot.availability.ReadinessState;
 /** Tests two web applications that share a database and have {@code ha.link.enabled=false}. */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Extended
 class WithoutLinksTest {
 
     private static final List<String> IDS = List.of("n1", "n2");

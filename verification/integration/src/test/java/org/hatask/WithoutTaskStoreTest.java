@@ -10,6 +10,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,6 +22,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** Tests applications without a task store, which is the default with ZooKeeper. */
 @Timeout(120)
+@Extended
 class WithoutTaskStoreTest {
 
     private static final String[] REMEDY = {"spring-boot-starter-jdbc", "ha.task-store.type=jdbc", "com.h2database:h2"};

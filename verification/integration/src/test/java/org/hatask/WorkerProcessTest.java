@@ -12,6 +12,8 @@ import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
@@ -22,6 +24,7 @@ import org.springframework.context.event.EventListener;
 
 /** Tests when a process without a web server stays alive. The processes share a database, and have no key. */
 @Proof
+@EnabledOnOs(OS.LINUX)
 class WorkerProcessTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(180);

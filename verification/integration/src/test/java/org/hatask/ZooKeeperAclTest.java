@@ -31,6 +31,7 @@ import org.springframework.context.annotation.Configuration;
 /** Tests the access that a client without credentials has to the cluster's ZooKeeper records. */
 @Timeout(180)
 @ExtendWith(OutputCaptureExtension.class)
+@Proof
 class ZooKeeperAclTest {
 
     @Configuration(proxyBeanMethods = false)
@@ -116,7 +117,6 @@ class ZooKeeperAclTest {
         throw new AssertionError(path + " is open");
     }
 
-    @Proof
     @Test
     void clustersWithOtherCredentialsCanShareTheServer() throws Exception {
         nodes = new TestNodes(Application.class);
@@ -128,7 +128,6 @@ class ZooKeeperAclTest {
         }
     }
 
-    @Proof
     @Test
     void addingCredentialsLaterLogsTheUnprotectedRecordsAndARemedy(CapturedOutput output) throws Exception {
         nodes = new TestNodes(Application.class).startAll("n1");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.hatask.HaTask;
 import org.hatask.WithoutLogin;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
@@ -22,6 +23,7 @@ import org.springframework.security.core.context.SecurityContextHolderStrategy;
 import org.springframework.security.core.context.SecurityContextImpl;
 
 /** Tests the settings that decide whether a task has a user, and the rules that are refused if it has none. */
+@Extended
 class UserSettingsTest {
 
     private static final String OFF = "ha.security.propagate-user=false";

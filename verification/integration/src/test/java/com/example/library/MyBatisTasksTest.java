@@ -32,6 +32,7 @@ import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskRejectedException;
 import org.hatask.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -50,6 +51,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
         classes = {EngineAlone.Application.class, MyBatisTasksTest.Books.class})
 @ExtendWith(OutputCaptureExtension.class)
 @TasksInH2
+@Extended
 class MyBatisTasksTest {
 
     private static final DataSource DATABASE = new DriverManagerDataSource("jdbc:h2:mem:mybatis;DB_CLOSE_DELAY=-1");

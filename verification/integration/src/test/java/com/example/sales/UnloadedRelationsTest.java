@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hibernate.bytecode.enhance.spi.DefaultEnhancementContext;
 import org.hibernate.bytecode.enhance.spi.Enhancer;
 import org.hibernate.bytecode.enhance.spi.UnloadedClass;
@@ -19,6 +20,7 @@ import org.springframework.test.util.ReflectionTestUtils;
 
 /** An entity that Hibernate has loaded in part is copied as a detached entity. The scenarios are in {@link Sales}. */
 @EachGeneration
+@Extended
 class UnloadedRelationsTest {
 
     @TestFactory

@@ -27,6 +27,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +44,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** Shows how the test kit expresses deployments, for an application that keeps its tasks in its database. */
 @HaClusterTest(classes = DeploymentsTest.Application.class, nodes = 2, properties = "ha.coordination.type=jdbc")
 @Timeout(120)
+@Extended
 class DeploymentsTest {
 
     private static final String SHORT_DRAIN = "spring.lifecycle.timeout-per-shutdown-phase=1s";

@@ -1,5 +1,6 @@
 package org.hatask.test;
 
+import org.hatask.support.Proof;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,6 +21,7 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaTestCluster.Run;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -33,6 +35,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 @HaClusterTest(classes = HaClusterTestTest.Application.class)
 @Timeout(120)
 @TasksInH2
+@Extended
 class HaClusterTestTest {
 
     private static final Duration SOON = ofSeconds(30);
@@ -119,6 +122,7 @@ class HaClusterTestTest {
     }
 
     @Test
+    @Proof
     void aCallThatIsSlowToBeginIsWaitedFor(HaTestCluster cluster) {
         cluster.node("n1").run(Reports.class, reports -> {
             new CountDownLatch(1).await(3500, TimeUnit.MILLISECONDS);

@@ -10,6 +10,7 @@ import org.hatask.HaTask;
 import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
@@ -23,6 +24,7 @@ import org.springframework.transaction.annotation.Transactional;
 
 /** Checks {@link TestTasks} in a {@code @SpringBootTest}. */
 @EachGeneration
+@Extended
 class TestTasksTest {
 
     @Nested

@@ -1,17 +1,16 @@
 package org.hatask.internal.metrics;
 
-import java.nio.file.Path;
-import java.util.List;
-import org.hatask.support.Extended;
-import org.hatask.support.process.Programs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.hatask.support.Extended;
 import org.hatask.support.metrics.Documented;
+import org.hatask.support.process.Programs;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 
 /** Checks the documentation's alert rules with Prometheus's own tool. */
 class AlertRulesTest {
@@ -52,7 +51,8 @@ class AlertRulesTest {
     }
 
     private static void assertPromtoolAccepts(String command, Path rules) {
-        Programs.Result result = Programs.run(List.of(Programs.assumeInstalled("promtool"), command, "rules", rules.toString()));
+        Programs.Result result =
+                Programs.run(List.of(Programs.assumeInstalled("promtool"), command, "rules", rules.toString()));
 
         assertThat(result.status()).as(result.output()).isZero();
         assertThat(result.output()).contains("SUCCESS");

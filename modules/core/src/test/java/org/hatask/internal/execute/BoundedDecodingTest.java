@@ -23,6 +23,7 @@ import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -182,6 +183,7 @@ class BoundedDecodingTest {
 
     @ParameterizedTest
     @MethodSource("attacks")
+    @Extended
     void anAttackIsRefused(String value) {
         assertThatExceptionOfType(CodecException.class)
                 .isThrownBy(() -> read(value))
@@ -304,6 +306,7 @@ class BoundedDecodingTest {
     }
 
     @Test
+    @Extended
     void largeSetsArrive() {
         List<Integer> shared = IntStream.range(0, 100).boxed().toList();
         List<Set<?>> sets = List.of(

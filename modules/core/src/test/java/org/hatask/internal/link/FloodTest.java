@@ -25,10 +25,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Floods a node that has 256 MiB of heap. An OutOfMemoryError would terminate the node's process. */
 @Timeout(900)
 @Proof
+@EnabledOnOs(OS.LINUX)
 class FloodTest {
 
     private static final int GREEDY = 2;

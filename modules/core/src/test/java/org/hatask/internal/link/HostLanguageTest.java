@@ -1,7 +1,5 @@
 package org.hatask.internal.link;
 
-import org.junit.jupiter.api.condition.OS;
-import org.junit.jupiter.api.condition.EnabledOnOs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -17,11 +15,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.link.PeerLinks.DialFailure;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 import org.hatask.support.process.Programs;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Dials from a JVM whose operating system reports errors in Chinese. */
@@ -51,6 +52,7 @@ class HostLanguageTest {
     }
 
     @Test
+    @Extended
     void aTimeoutOfTheOperatingSystemIsNoRefusal() {
         String shortestTimeout = "ip link set lo up && echo 1 >/proc/sys/net/ipv4/tcp_syn_retries && exec \"$@\"";
         List<String> namespace = List.of(Programs.assumeInstalled("unshare"), "-n", "sh", "-c", shortestTimeout, "sh");

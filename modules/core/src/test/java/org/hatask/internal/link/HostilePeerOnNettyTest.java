@@ -1,8 +1,10 @@
 package org.hatask.internal.link;
 
 import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.support.Extended;
 
 /** Runs the same attacks against Netty, which reads and limits input differently. */
+@Extended
 class HostilePeerOnNettyTest extends HostilePeerTest {
 
     @Override

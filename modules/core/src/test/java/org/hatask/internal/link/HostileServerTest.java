@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.support.Extended;
 import org.hatask.support.RawHttp;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
@@ -32,6 +33,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 /** Dials a malicious server that sends invalid responses to the upgrade request. */
 @Timeout(90)
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class HostileServerTest {
 
     /** As many as there are threads that dial, and some. */

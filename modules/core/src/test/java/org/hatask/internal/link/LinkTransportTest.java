@@ -25,6 +25,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.support.Extended;
 import org.hatask.support.RawHttp;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
@@ -249,6 +250,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void interruptedThreadsNeitherBreakTheLinkTheyCallOverNorTheOneTheyAnswerOver() {
         TestNode a = start("a");
         TestNode b = start("b");
@@ -302,6 +304,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void silentPeerIsFoundOutAfterThreeHeartbeats() {
         // Leave enough time for two large calls between the last heartbeat and the timeout.
         TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(2), 3));
@@ -328,6 +331,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void silentPeerIsAvoidedAlsoWhereItOpenedALinkItself() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
@@ -355,6 +359,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void aMemberThatWasSilentIsFoundAgainWithoutACall() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
@@ -373,6 +378,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void redialingASilentPeerBlocksNoOtherCall() {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
@@ -440,6 +446,7 @@ class LinkTransportTest {
     }
 
     @Test
+    @Extended
     void heartbeatsCarryTheNodesReportAndKeepAnIdleLinkOpen() {
         TestNode a = start("a", TestNode.withLongConnectTimeout(Duration.ofSeconds(1), 3));
         TestNode b = start("b", TestNode.withLongConnectTimeout(Duration.ofMillis(500), 6));

@@ -14,10 +14,12 @@ import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
 import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.support.Extended;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests the measurement of the round-trip time with heartbeats. */
+@Extended
 class RoundTripTest {
 
     private static final NodeReport REPORT = new NodeReport(1, 0, 2, 3, 0, List.of(), null, List.of(), 0);

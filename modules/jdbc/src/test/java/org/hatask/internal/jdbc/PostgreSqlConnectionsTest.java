@@ -6,6 +6,7 @@ import static org.hatask.internal.jdbc.ConnectionSourceTest.query;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -14,6 +15,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
 
     PostgreSqlConnectionsTest(DatabaseServer server) {

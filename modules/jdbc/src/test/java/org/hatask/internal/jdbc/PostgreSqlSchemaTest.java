@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.sql.Connection;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlSchemaTest extends SchemaConformanceTest {
 
     PostgreSqlSchemaTest(DatabaseServer server) {

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.TimeZone;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -50,6 +51,7 @@ class SqlTimesTest {
 
     @Nested
     @NeedsDatabase(DatabaseKind.POSTGRESQL)
+    @Extended
     class PostgreSql {
 
         @Test
@@ -67,6 +69,7 @@ class SqlTimesTest {
 
     @Nested
     @NeedsDatabase(DatabaseKind.MARIADB)
+    @Extended
     class MariaDb {
 
         @Test

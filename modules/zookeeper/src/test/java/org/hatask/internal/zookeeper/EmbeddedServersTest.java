@@ -25,6 +25,8 @@ import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(180)
@@ -88,6 +90,7 @@ class EmbeddedServersTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void otherUsersOfTheMachineCannotReadTheServersFiles() throws Exception {
         Path home = directory.resolve("home");
         int port = FreePorts.one();

@@ -12,11 +12,9 @@ import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs;
 import org.hatask.internal.cluster.Coordination;
-import org.hatask.support.Proof;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.Test;
 
-@Proof
 class LatchElectionTest extends ZooKeeperElectionTest {
 
     @Override

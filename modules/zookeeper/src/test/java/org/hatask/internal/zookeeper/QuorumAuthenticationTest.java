@@ -26,6 +26,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.quorum.auth.SaslQuorumAuthServer;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests an attacker that reaches the ports of the embedded ensemble and tries to join as an observer, to receive all data. */
 @Timeout(240)
+@Extended
 class QuorumAuthenticationTest {
 
     private static final Duration LONG = Duration.ofSeconds(60);

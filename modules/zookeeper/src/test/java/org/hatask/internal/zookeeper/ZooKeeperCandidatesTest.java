@@ -10,6 +10,7 @@ import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.data.ACL;
+import org.hatask.support.Extended;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Tests the candidate records in ZooKeeper. The simulator tests the choice among the candidates. */
 @Timeout(120)
+@Extended
 class ZooKeeperCandidatesTest {
 
     private TestingServer server;

@@ -18,6 +18,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.store.RecordCodec;
 import org.hatask.internal.coordination.store.StorePaths;
+import org.hatask.support.Extended;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.zookeeper.ZooKeeperProxy;
 import org.junit.jupiter.api.AfterEach;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
+@Extended
 class ZooKeeperMembershipTest {
 
     private static final Duration SESSION = TestNode.SESSION;

@@ -1,5 +1,6 @@
 package org.hatask.annotations;
 
+import org.hatask.support.Proof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -104,6 +105,7 @@ abstract class MessageListenersContract {
     }
 
     @Test
+    @Proof
     void listenersFollowThePrimaryOfAColdStandby(HaTestCluster cluster) {
         followTheMaster(cluster, "cold-", "ha.topology=primary-backup", "ha.standby=cold");
     }

@@ -17,7 +17,6 @@ import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
 import org.hatask.HaTask;
 import org.hatask.Misfire;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -30,7 +29,6 @@ import org.springframework.scheduling.annotation.Scheduled;
 
 /** Migrates a scheduled job from ShedLock in two rolling upgrades, as docs/guides/from-shedlock.md describes. */
 @Timeout(600)
-@Tag("proof")
 class ShedLockMigrationIT {
 
     private static final int SECONDS = 10;

@@ -25,7 +25,6 @@ import org.hatask.HaNode;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,7 +34,6 @@ import org.springframework.util.FileSystemUtils;
 
 /** Runs the application with AOT processing and with DevTools. A second node in this JVM makes the calls and is never master. */
 @Timeout(180)
-@Tag("proof")
 class ShopProcessesIT {
 
     private static final Path CLASSES = Path.of("target", "classes").toAbsolutePath();

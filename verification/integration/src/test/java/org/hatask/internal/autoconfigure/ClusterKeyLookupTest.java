@@ -14,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.hatask.TestNodes;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -111,6 +113,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void theNodesOfAMachineShareAKeyThatOtherUsersCannotRead() throws Exception {
         byte[] key = keyOfMachine(directory);
 
@@ -145,6 +148,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void aKeyFilePlantedByAnotherUserIsNotUsed() throws Exception {
         Path his = Files.writeString(directory.resolve("his"), "x");
         Path file = directory.resolve("cluster.key");

@@ -21,6 +21,7 @@ import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.metrics.EngineMeters;
 import org.hatask.internal.metrics.TaskTimers;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
@@ -32,6 +33,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** Tests which meters are registered, in an application that cannot reach ZooKeeper. */
+@Extended
 public class HaMetricsAutoConfigurationTest {
 
     static final WebApplicationContextRunner ENGINE = new WebApplicationContextRunner()

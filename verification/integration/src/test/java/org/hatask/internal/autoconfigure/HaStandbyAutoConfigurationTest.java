@@ -27,6 +27,7 @@ import org.hatask.internal.masteronly.InvalidMasterOnlyException;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.node.Engine;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +60,7 @@ import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.WebApplicationContext;
 
 /** Tests the conditions and requirements for cold standby, in an application that cannot reach ZooKeeper. */
+@Extended
 class HaStandbyAutoConfigurationTest {
 
     private static final AtomicInteger MADE = new AtomicInteger();

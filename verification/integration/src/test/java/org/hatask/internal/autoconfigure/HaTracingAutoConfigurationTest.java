@@ -16,6 +16,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.metrics.TaskTimers;
 import org.hatask.internal.tracing.ObservationListeners;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
@@ -24,6 +25,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
 /** Tests which observations are created. The application cannot reach ZooKeeper, so its only call ends without an attempt. */
+@Extended
 class HaTracingAutoConfigurationTest {
 
     private final WebApplicationContextRunner unobserved = HaMetricsAutoConfigurationTest.ENGINE;

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -27,6 +28,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Checks that invalid configuration fails the startup with a remedy, instead of a stack trace or no message at all. */
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class MistakesTest {
 
     /** For each type, values that are invalid for every property of that type. */

@@ -2,7 +2,6 @@ package org.hatask.internal.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.net.URI;
@@ -83,6 +82,7 @@ import org.springframework.stereotype.Component;
 /** Tests the console of real nodes in a real browser. With {@code -Dpictures=true}, saves screenshots in {@code target/console}. */
 @Timeout(180)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Proof
 class ConsoleTest {
 
     private static final Path PICTURES = Path.of("target/console");
@@ -1089,7 +1089,6 @@ class ConsoleTest {
         awaitLevel("OK");
     }
 
-    @Proof
     @ParameterizedTest
     @EnumSource
     void aNodeWithAContextPathAndAManagementPortShowsItWhereItsActuatorIs(Stack stack) throws Exception {
@@ -1132,7 +1131,6 @@ class ConsoleTest {
         }
     }
 
-    @Proof
     @ParameterizedTest
     @CsvSource({"SERVLETS, /app", "REACTIVE, ''"})
     void aNodeWithAContextPathServesThePageUnderThatPath(Stack stack, String servletPath) {

@@ -30,6 +30,8 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -41,6 +43,7 @@ import org.springframework.context.annotation.Configuration;
  */
 @Timeout(3600)
 @Proof
+@EnabledOnOs(OS.LINUX)
 class HostileCrowdTest {
 
     private static final int CONNECTIONS = Integer.getInteger("ha.hostile.connections", 2_000);

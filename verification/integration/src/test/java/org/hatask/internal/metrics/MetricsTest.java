@@ -31,6 +31,7 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.support.Extended;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;
 import org.junit.jupiter.api.AfterAll;
@@ -42,6 +43,7 @@ import org.springframework.context.annotation.Configuration;
 
 /** Tests the metrics that Prometheus scrapes from a cluster. Node n1 is the master, and n2 has one thread for remote calls. */
 @Timeout(180)
+@Extended
 class MetricsTest {
 
     private static final CountDownLatch REPORTS_MAY_FINISH = new CountDownLatch(1);

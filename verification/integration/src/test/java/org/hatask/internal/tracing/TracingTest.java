@@ -36,6 +36,7 @@ import org.hatask.TasksInH2;
 import org.hatask.TestNodes;
 import org.hatask.WithoutLogin;
 import org.hatask.internal.durable.TaskManager;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
@@ -62,6 +63,7 @@ import org.springframework.context.annotation.Configuration;
         })
 @Timeout(120)
 @TasksInH2
+@Extended
 class TracingTest {
 
     static class Desk {

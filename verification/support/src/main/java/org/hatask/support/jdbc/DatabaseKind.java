@@ -1,6 +1,5 @@
 package org.hatask.support.jdbc;
 
-import org.hatask.support.process.Programs;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -10,6 +9,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.hatask.support.process.Programs;
 
 /** The database servers that tests can start from locally installed binaries. */
 public enum DatabaseKind {

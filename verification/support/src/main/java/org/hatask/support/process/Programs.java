@@ -1,9 +1,6 @@
 package org.hatask.support.process;
 
-import org.opentest4j.TestAbortedException;
 import java.io.File;
-import static org.junit.jupiter.api.Assumptions.abort;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
+import org.opentest4j.TestAbortedException;
 
 /** Finds and runs the programs that {@code .ci/install} installs. */
 public final class Programs {

@@ -19,9 +19,11 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Extended
 class LongRunDetectorTest {
 
     static class Jobs {

@@ -30,6 +30,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -422,6 +423,7 @@ class DeclaredSchedulesTest {
      */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Extended
     void versionsComeAndGoInRandomOrder(boolean sameTimes) {
         checkHistories(sameTimes, 10);
     }

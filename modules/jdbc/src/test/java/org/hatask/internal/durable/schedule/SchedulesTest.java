@@ -41,6 +41,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.submit.CheckedCall;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -692,6 +693,7 @@ class SchedulesTest {
      */
     @ParameterizedTest
     @EnumSource(Which.class)
+    @Extended
     void eachPlannedTimeIsCoveredOnceInRandomHistories(Which which) {
         checkHistories(which, 25);
     }

@@ -13,6 +13,8 @@ import org.hatask.internal.coordination.store.StoreWrite;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Adds the coordination store tests that need a database server in a separate process. */
 abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
@@ -29,6 +31,7 @@ abstract class DatabaseServerStoreTest extends JdbcStoreConformanceTest {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void aServerThatHangsEndsWhatIsHeldAndIsFoundAgain() throws Exception {
         sessionTimeout = SHORT_SESSION;
         JdbcCoordinationStore a = (JdbcCoordinationStore) connect("a");

@@ -12,7 +12,7 @@ import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.coordination.ElectionNode;
 import org.hatask.internal.coordination.MasterElectionConformanceTest;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.BeforeEach;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -22,7 +22,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
  * Tests the guarantees of an election that uses a database. Each test has its own tables. {@link
  * JdbcStoreConformanceTest} covers the differences between the databases.
  */
-@Proof
+@Extended
 class JdbcElectionTest extends MasterElectionConformanceTest<ElectionNode> {
 
     private static final AtomicInteger TABLES = new AtomicInteger();

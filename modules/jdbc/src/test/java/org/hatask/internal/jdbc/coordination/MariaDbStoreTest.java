@@ -1,13 +1,13 @@
 package org.hatask.internal.jdbc.coordination;
 
 import org.hatask.internal.jdbc.Database;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
-@Proof
+@Extended
 class MariaDbStoreTest extends DatabaseServerStoreTest {
 
     MariaDbStoreTest(DatabaseServer server) {

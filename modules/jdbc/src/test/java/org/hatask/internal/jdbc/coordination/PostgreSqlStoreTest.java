@@ -4,6 +4,7 @@ import static org.awaitility.Awaitility.await;
 
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -11,6 +12,7 @@ import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlStoreTest extends DatabaseServerStoreTest {
 
     PostgreSqlStoreTest(DatabaseServer server) {

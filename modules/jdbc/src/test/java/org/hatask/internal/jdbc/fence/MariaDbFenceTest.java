@@ -6,7 +6,7 @@ import java.sql.Connection;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -16,7 +16,7 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
-@Proof
+@Extended
 class MariaDbFenceTest extends FenceConformanceTest {
 
     private final DatabaseServer server;

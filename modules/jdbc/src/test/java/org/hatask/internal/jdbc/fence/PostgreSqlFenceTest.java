@@ -3,11 +3,13 @@ package org.hatask.internal.jdbc.fence;
 import java.sql.Connection;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlFenceTest extends FenceConformanceTest {
 
     private final DatabaseServer server;

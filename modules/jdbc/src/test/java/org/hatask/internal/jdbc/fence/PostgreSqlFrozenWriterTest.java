@@ -10,16 +10,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
 
     private final DatabaseServer server;
@@ -101,6 +105,7 @@ class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
 
     @Test
     @Proof
+    @EnabledOnOs(OS.LINUX)
     void aPauseOfTheDatabaseFailsNoWriter() throws Exception {
         CompletableFuture<Void> paused = new CompletableFuture<>();
         CompletableFuture<Void> begun = new CompletableFuture<>();

@@ -25,6 +25,8 @@ import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /** Adds the task store tests that need a database server in a separate process. */
 abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest {
@@ -44,6 +46,7 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
     void anUnresponsiveServerBlocksNoCallerForever() throws Exception {
         JdbcTaskStore hasty = open(pool, settings(Duration.ofSeconds(1)));
         TaskRecord task = submit(task("mail").build(newest));

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.support.Documentation;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /** Runs the queries of {@code docs/database.md} on rows that the store has written. */
+@Extended
 class DocumentedQueriesTest {
 
     private static final TaskFailure FAILURE = new TaskFailure(TaskFailure.Kind.THREW, "no paper", null);

@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc.tasks;
 
-import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -58,6 +57,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /**
@@ -79,8 +79,8 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
     private JdbcTaskStore store;
 
     private static DataSource dataSource() {
- return new DriverManagerDataSource("jdbc:h2:mem:encrypted;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000", "sa", "");
- }
+        return new DriverManagerDataSource("jdbc:h2:mem:encrypted;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000", "sa", "");
+    }
 
     @Override
     protected TaskStore newStore() {

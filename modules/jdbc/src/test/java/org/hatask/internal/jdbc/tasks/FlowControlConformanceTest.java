@@ -44,6 +44,7 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.support.Extended;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -452,6 +453,7 @@ public abstract class FlowControlConformanceTest {
 
     /** Each version declares the same rules with other limits, and does not have the limits of the other versions. */
     @Test
+    @Extended
     void concurrentClaimsOfDifferentVersionsKeepTheLimitsAndTheOrder() throws Exception {
         TaskLimit three = new TaskLimit("three", MAIL_AND_BILL, 3, null, false, false);
 
@@ -522,6 +524,7 @@ public abstract class FlowControlConformanceTest {
 
     /** The system property {@code flow.seeds} sets the number of random histories. */
     @Test
+    @Extended
     void randomHistoriesBreakNoLimitAndLeaveNoTaskBehind() {
         for (int seed = 0; seed < Integer.getInteger("flow.seeds", 2); seed++) {
             new Model(seed).run();

@@ -34,6 +34,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -263,6 +264,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     @ParameterizedTest
     @CsvSource({"mail,", "bill,", "mail, a"})
+    @Extended
     void aSlotThatBecomesFreeDuringAClaimGoesToTheHighestPriority(String name, String key) {
         List<Integer> places = freeSlotAtEachStatement(() -> submit("mail", key), () -> submit(name, key, 5));
 
@@ -428,6 +430,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     @ParameterizedTest
     @CsvSource({"mail, 3600", "plain, 3600", "plain, 0"})
+    @Extended
     void aNewKeyDoesNotWaitBehindTheSignalsOfABurst(String burstName, int dueInSeconds) {
         submitBurst(burstName, Duration.ofSeconds(dueInSeconds));
         List<String> fresh =

@@ -23,7 +23,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.rows.SqlErrors;
 import org.hatask.spi.StoreUnavailableException;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
-@Proof
+@Extended
 class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     MariaDbTaskStoreTest(DatabaseServer server) {

@@ -21,6 +21,7 @@ import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -32,6 +33,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** PgBouncer has one server session here, so the application sees every change that HA Task makes to its session. */
 @NeedsDatabase(DatabaseKind.PGBOUNCER)
+@Extended
 class PgBouncerTest {
 
     private static final int TASKS = 10;

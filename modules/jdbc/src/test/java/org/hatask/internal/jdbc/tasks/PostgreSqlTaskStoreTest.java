@@ -26,6 +26,7 @@ import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.spi.StoreUnavailableException;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -37,6 +38,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@Extended
 class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     PostgreSqlTaskStoreTest(DatabaseServer server) {
