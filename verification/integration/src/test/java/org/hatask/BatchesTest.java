@@ -1,12 +1,5 @@
 package org.hatask;
 
-import org.springframework.transaction.support.TransactionTemplate;
-import org.springframework.transaction.TransactionDefinition;
-import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.hatask.support.jdbc.NeedsDatabase;
-import org.hatask.support.jdbc.DatabaseServer;
-import org.hatask.support.jdbc.DatabaseKind;
-import javax.sql.DataSource;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -25,10 +18,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.hatask.BatchJobs.Submitted;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
+import org.hatask.support.jdbc.DatabaseKind;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -36,6 +33,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests batches on two nodes with default settings. */
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
@@ -55,8 +55,8 @@ class BatchesTest {
     private final TaskOperator operator;
 
     BatchesTest(HaTestCluster cluster, DatabaseServer database) {
- this.database = database;
- this.cluster = PostgreSqlLimitedTasksTest.withNodes(cluster, database);
+        this.database = database;
+        this.cluster = PostgreSqlLimitedTasksTest.withNodes(cluster, database);
         tasks = cluster.node("n1").bean(HaTasks.class);
         operator = TaskOperator.at(cluster.node("n2"));
     }
@@ -216,7 +216,8 @@ class BatchesTest {
 
     @Test
     void aNodeWithoutTheTaskOfAChildReadsItsResultButLeavesThePartsToAnotherNode() {
-        String[] withTask = Stream.concat(PostgreSqlLimitedTasksTest.properties(database).stream(), Stream.of("added=true"))
+        String[] withTask = Stream.concat(
+                        PostgreSqlLimitedTasksTest.properties(database).stream(), Stream.of("added=true"))
                 .toArray(String[]::new);
         HaTasks newer = cluster.add("n3", withTask).bean(HaTasks.class);
         Submitted batch = submitBatch(newer, () -> List.of(newer.submit("added").id(), submitDelayedPart(newer, 1)));

@@ -14,6 +14,7 @@ import org.hatask.internal.autoconfigure.HaFenceAutoConfiguration;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.spi.JdbcFence;
 import org.hatask.support.Extended;
+import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
@@ -246,6 +247,7 @@ class ChangedDeclarationsTest {
         "plain, renamed, after the read",
         "renamed, plain, before the fence"
     })
+    @Proof
     void aFrozenNodeLosesNoUpdateOfTheNextVersion(String before, String after, String freeze, HaTestCluster cluster) {
         cluster.restart("n1", properties(before));
         HaTestNode old = cluster.node("n1");

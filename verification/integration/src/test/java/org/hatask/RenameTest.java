@@ -20,7 +20,6 @@ import org.awaitility.core.ConditionFactory;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.support.Extended;
-import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;

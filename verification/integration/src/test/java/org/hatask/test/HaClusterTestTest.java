@@ -1,6 +1,5 @@
 package org.hatask.test;
 
-import org.hatask.support.Proof;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +21,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TasksInH2;
 import org.hatask.support.Extended;
+import org.hatask.support.Proof;
 import org.hatask.test.HaTestCluster.Run;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;

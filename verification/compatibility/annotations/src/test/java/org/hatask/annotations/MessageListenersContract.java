@@ -1,6 +1,5 @@
 package org.hatask.annotations;
 
-import org.hatask.support.Proof;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,6 +14,7 @@ import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.TaskContext;
 import org.hatask.spi.JdbcFence;
+import org.hatask.support.Proof;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.jspecify.annotations.Nullable;
