@@ -1,5 +1,6 @@
 package org.hatask;
 
+import static org.assertj.core.api.Assertions.linesOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -28,17 +29,21 @@ class DocumentationTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
 
     @Test
-    void everyGuaranteeIsShownByTestsThatExist() throws IOException {
-        Set<String> tests = Documentation.tests();
+    void everyGuaranteeIsShownByATestThatRunsForEveryChange() throws IOException {
+        Map<String, Path> tests = Documentation.tests();
         String page = Files.readString(ROOT.resolve("docs/guarantees.md"));
         Set<String> named = all(TEST, page);
 
         assertThat(named).hasSizeGreaterThan(20);
-        assertThat(tests).containsAll(named);
+        assertThat(tests.keySet()).containsAll(named);
         assertThat(page.lines().filter(line -> line.startsWith("- **")))
-                .as("guarantees, each of which must name a test")
+                .as("guarantees, each of which must name a test without @Proof")
                 .hasSizeGreaterThan(20)
-                .allSatisfy(line -> assertThat(line).containsPattern(TEST));
+                .allSatisfy(line -> assertThat(all(TEST, line)).anyMatch(name -> !isProof(tests.get(name))));
+    }
+
+    private static boolean isProof(Path source) {
+        return linesOf(source).contains("@Proof");
     }
 
     @Test

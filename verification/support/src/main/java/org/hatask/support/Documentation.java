@@ -1,5 +1,8 @@
 package org.hatask.support;
 
+import org.springframework.util.StringUtils;
+import java.util.TreeMap;
+import java.util.Map;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,17 +80,16 @@ public final class Documentation {
         return samples;
     }
 
-    /** Returns the simple names of all classes in test source folders, and of the published conformance tests. */
-    public static Set<String> tests() throws IOException {
-        Set<String> tests = new TreeSet<>();
+    /** Returns the sources of all test classes by their simple names. */
+    public static Map<String, Path> tests() throws IOException {
+        Map<String, Path> tests = new TreeMap<>();
         try (Stream<Path> modules = Files.walk(ROOT, 4)) {
             for (Path module : modules.toList()) {
                 Path sources = module.resolve("src/test");
                 if (Files.isDirectory(sources)) {
                     try (Stream<Path> files = Files.walk(sources)) {
-                        files.map(file -> file.getFileName().toString())
-                                .filter(name -> name.endsWith(".java") || name.endsWith(".kt"))
-                                .forEach(name -> tests.add(name.substring(0, name.lastIndexOf('.'))));
+                        files.filter(file -> file.toString().endsWith(".java") || file.toString().endsWith(".kt"))
+.forEach(file -> tests.put(StringUtils.stripFilenameExtension(file.getFileName().toString()), file));
                     }
                 }
             }
