@@ -1,7 +1,7 @@
 package org.hatask;
 
-import static org.assertj.core.api.Assertions.linesOf;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.linesOf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;

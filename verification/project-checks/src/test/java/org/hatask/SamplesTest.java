@@ -281,7 +281,7 @@ class SamplesTest {
             }
             if (word.matches("-D(it\\.)?test=.*") && !word.endsWith("=NoSuch")) {
                 String test = word.replaceFirst(".*=", "");
-                if (!Documentation.tests().contains(test)) {
+                if (!Documentation.tests().containsKey(test)) {
                     return "there is no test " + test;
                 }
             }

@@ -1,18 +1,16 @@
 package org.hatask.support;
 
-import org.springframework.util.StringUtils;
-import java.util.TreeMap;
-import java.util.Map;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.springframework.util.StringUtils;
 
 /** Reads the project's documentation pages and their code samples. */
 public final class Documentation {
@@ -88,8 +86,12 @@ public final class Documentation {
                 Path sources = module.resolve("src/test");
                 if (Files.isDirectory(sources)) {
                     try (Stream<Path> files = Files.walk(sources)) {
-                        files.filter(file -> file.toString().endsWith(".java") || file.toString().endsWith(".kt"))
-.forEach(file -> tests.put(StringUtils.stripFilenameExtension(file.getFileName().toString()), file));
+                        files.filter(file -> file.toString().endsWith(".java")
+                                        || file.toString().endsWith(".kt"))
+                                .forEach(file -> tests.put(
+                                        StringUtils.stripFilenameExtension(
+                                                file.getFileName().toString()),
+                                        file));
                     }
                 }
             }
