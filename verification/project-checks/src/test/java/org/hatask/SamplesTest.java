@@ -258,8 +258,8 @@ class SamplesTest {
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
-            case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore" -> null;
-            case "mvn" -> checkMavenCommand(words);
+            case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore", "mvn" -> null;
+            case ".ci/test" -> checkTestCommand(words);
             case "curl" -> checkCurlCommand(command);
             case "java" ->
                 Stream.of(words)
@@ -273,20 +273,11 @@ class SamplesTest {
         };
     }
 
-    private static String checkMavenCommand(String[] words) throws IOException {
-        for (int i = 1; i < words.length; i++) {
-            String word = words[i];
-            if (word.equals("-pl") && !Files.exists(ROOT.resolve(words[i + 1] + "/pom.xml"))) {
-                return "there is no module " + words[i + 1];
-            }
-            if (word.matches("-D(it\\.)?test=.*") && !word.endsWith("=NoSuch")) {
-                String test = word.replaceFirst(".*=", "");
-                if (!Documentation.tests().containsKey(test)) {
-                    return "there is no test " + test;
-                }
-            }
+    private static String checkTestCommand(String[] words) throws IOException {
+        if (!Files.exists(ROOT.resolve(words[1] + "/pom.xml"))) {
+            return "there is no module " + words[1];
         }
-        return null;
+        return words.length < 3 || Documentation.tests().containsKey(words[2]) ? null : "there is no test " + words[2];
     }
 
     private static String checkCurlCommand(String command) throws IOException {
