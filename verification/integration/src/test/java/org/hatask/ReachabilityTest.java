@@ -1,5 +1,6 @@
 package org.hatask;
 
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -30,6 +31,7 @@ import org.springframework.context.annotation.Configuration;
 class ReachabilityTest {
 
     private static final HttpClient HTTP = HttpClient.newHttpClient();
+    private static final String OTHER_KEY = "ha.security.key=q0m1yJ1mYxkq7mB0b6cQe2Jt8dPZr4uVwLh9sNfG3aE=";
 
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
@@ -84,6 +86,18 @@ class ReachabilityTest {
         }
     }
 
+    @Test
+    void aNodeWithAnotherKeyCannotCallATask() throws Exception {
+        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
+            nodes.start("stranger", OTHER_KEY, "ha.node.accepts-tasks=false", "ha.election.wait=3s");
+            await().until(() -> nodes.bean("stranger", HaCluster.class).members().size() == 2);
+
+            assertThatExceptionOfType(NoNodeAvailableException.class)
+                    .isThrownBy(nodes.bean("stranger", WhereDesk.class)::where);
+            awaitStatus(nodes, "stranger", "different cluster keys");
+        }
+    }
+
     private static TcpProxy map(int announced, int actual) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         return new TcpProxy(
@@ -96,7 +110,7 @@ class ReachabilityTest {
     @Test
     void aWrongKeyIsDistinguishedFromAnotherNodeAtTheAddress() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
-            nodes.start("key", "ha.security.key=q0m1yJ1mYxkq7mB0b6cQe2Jt8dPZr4uVwLh9sNfG3aE=");
+            nodes.start("key", OTHER_KEY);
             nodes.start("shared", "ha.node.port=" + nodes.port("n1"));
 
             awaitStatus(nodes, "key", "different cluster keys", "Set the same ha.security.key on key and");

@@ -1,5 +1,11 @@
 package org.hatask.internal.zookeeper;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import org.junit.jupiter.api.Test;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
+import java.util.List;
 import java.time.Duration;
 import org.apache.curator.test.TestingServer;
 import org.hatask.internal.coordination.StoreConformanceTest;
@@ -50,5 +56,21 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     protected void endSession(CoordinationStore store) throws Exception {
         TestZooKeeper.endSession(
                 ((ZooKeeperStore) store).client().getZookeeperClient().getZooKeeper(), server.getConnectString());
+    }
+
+    /** The client's pings keep the connection open, as they do with a server that has lost its quorum. */
+    @Test
+    void aLeaseThatIsNotRenewedExpiresWithinTheSessionTimeout() throws Exception {
+        sessionTimeout = Duration.ofSeconds(2);
+        CoordinationStore store = connect("a");
+        List<StoreWrite> renewal = List.of(StoreWrite.exists(store.paths().root()));
+        StoreSession session = await().until(store::session,
+                current -> current != null && current.write(renewal).join().isDone() && current.hasValidLease());
+        long renewed = System.nanoTime();
+
+        await().until(() -> System.nanoTime() - renewed >= session.timeout().toNanos());
+
+        assertThat(session.leaseRemaining()).isZero();
+        assertThat(session.hasValidLease()).isFalse();
     }
 }

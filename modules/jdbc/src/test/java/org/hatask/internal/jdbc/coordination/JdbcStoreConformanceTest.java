@@ -128,12 +128,12 @@ abstract class JdbcStoreConformanceTest extends StoreConformanceTest {
         String own = a.paths().members() + "/a";
         // With such a short session, the statement timeout is one second, which a busy machine may exceed.
         StoreSession session = await().until(a::session, current -> current != null && takes(current, own));
-        CompletableFuture<Boolean> heldAtItsEnd = new CompletableFuture<>();
-        session(b).watchDeletion(own, () -> heldAtItsEnd.complete(session.hasValidLease()));
+        CompletableFuture<Duration> leaseAtItsEnd = new CompletableFuture<>();
+        session(b).watchDeletion(own, () -> leaseAtItsEnd.complete(session.leaseRemaining()));
 
         gate.set(new CompletableFuture<>());
 
-        assertThat(heldAtItsEnd.get(60, TimeUnit.SECONDS)).isFalse();
+        assertThat(leaseAtItsEnd.get(60, TimeUnit.SECONDS)).isZero();
         await().untilAsserted(() ->
                 assertThat(a.status().problem()).contains("ledger").contains("hangs"));
         gate.get().complete(null);
