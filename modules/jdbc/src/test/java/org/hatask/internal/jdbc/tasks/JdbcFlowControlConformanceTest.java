@@ -1,5 +1,8 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.sql.Connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
@@ -311,6 +314,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 AtomicReference<String> arrived = new AtomicReference<>();
                 observed.beforeStatement = () -> {
                     if (statements.getAndIncrement() == places.size() && arrived.get() == null) {
+                        observed.connections.forEach(this::liftIdleTimeout);
                         arrived.set(onOtherThread(() -> {
                             // The task must be due later than any time that the claim has read.
                             Instant later = store.now().plusMillis(2);
@@ -332,6 +336,19 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                         .forEach(started::addAll);
                 places.add(started.indexOf(arrived.get()));
             }
+        }
+    }
+
+    /** Lets a test pause a claim. Otherwise the database ends the session after three seconds, as for a frozen node. */
+    private void liftIdleTimeout(Connection connection) {
+        try {
+            if (database != Database.H2 && !connection.isClosed() && !connection.getAutoCommit()) {
+                try (Statement statement = connection.createStatement()) {
+                    statement.execute(database == Database.MYSQL ? "SET wait_timeout = 600" : "SET LOCAL idle_in_transaction_session_timeout = 0");
+                }
+            }
+        } catch (SQLException e) {
+            throw new IllegalStateException(e);
         }
     }
 
