@@ -64,12 +64,9 @@ class DatabaseClusterTest {
         assertThat(nodes.bean("n1", Desk.class).master()).isEqualTo("n1");
         assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n1");
 
-        long begin = System.nanoTime();
         nodes.node("n1").close();
 
         assertThat(nodes.bean("n2", Desk.class).master()).isEqualTo("n2");
-        System.out.println("FIGURE master call after an orderly stop over a database: "
-                + Duration.ofNanos(System.nanoTime() - begin).toMillis() + " ms");
         await().until(() -> nodes.bean("n2", HaCluster.class).members().size() == 1);
     }
 }

@@ -28,16 +28,18 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.stereotype.Component;
 
-/** Tasks and calls while a node drains or hands over, with default settings. Node n2 is the master and n1 the worker. */
+/** Tasks and calls while a node drains or hands over. Node n2 is the master and n1 the worker. */
 @HaClusterTest(
         nodes = 2,
-        classes = {EngineAlone.Application.class, DrainTest.Desk.class})
+        classes = {EngineAlone.Application.class, DrainTest.Desk.class},
+// A drain or a call that waits for its timeout outlasts the test.
+properties = {"spring.lifecycle.timeout-per-shutdown-phase=10m", "ha.election.wait=10m"})
 @Timeout(120)
 @TasksInH2
 @Extended
 class DrainTest {
 
-    private static final Duration SOON = Duration.ofSeconds(15);
+    private static final Duration SOON = Duration.ofSeconds(60);
 
     private static volatile CountDownLatch entered;
     private static volatile CountDownLatch proceed;

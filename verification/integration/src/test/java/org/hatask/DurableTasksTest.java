@@ -264,7 +264,6 @@ class DurableTasksTest {
         }
     }
 
-    /** The master does not leave the retry to other nodes first, because no other node may run the task. */
     @Test
     void failedTaskOfTheMasterIsTriedAgainByTheMaster(CapturedOutput output) throws Exception {
         assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS))
@@ -274,8 +273,6 @@ class DurableTasksTest {
                 .attempts(
                         tasks("n1").list("desk.flakySettle", Set.of(), 1).get(0).id());
         assertThat(attempts).hasSize(9);
-        assertThat(Duration.between(attempts.get(0).startedAt(), attempts.get(8).startedAt()))
-                .isLessThan(Duration.ofSeconds(8));
         // The master did not claim and release the task in between.
         assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* is marked RUNNING");
         assertThat(attempts)

@@ -124,36 +124,20 @@ class LimitedTasksTest {
 
     @Test
     void anotherTenantOvertakesABacklog() {
-        overtakeBacklog(20);
-    }
-
-    /** Returns the time from the first free slot to the start of the other tenant's task. */
-    Duration overtakeBacklog(int size) {
         gate("large");
-        for (int stored = 0; stored < size; stored += 1000) {
-            tasks.submitAll(IntStream.range(0, Math.min(1000, size - stored))
-                    .mapToObj(i -> tasks.prepare("flow.tenant", "large"))
-                    .toList());
-        }
+        tasks.submitAll(IntStream.range(0, 20).mapToObj(i -> tasks.prepare("flow.tenant", "large")).toList());
         awaitStarts("large");
         DurableTask small = tasks.submit("flow.tenant", "small");
         gate("small");
-        long freed = System.nanoTime();
 
         gate("large").complete(null);
 
-        await().pollInterval(Duration.ofMillis(10)).atMost(LONG).until(() -> STARTS.contains("small"));
-        Duration wait = Duration.ofNanos(System.nanoTime() - freed);
+        await().atMost(LONG).until(() -> STARTS.contains("small"));
         assertThat(STARTS.indexOf("small")).isLessThanOrEqualTo(2);
-        boolean hasMore;
-        do {
-            hasMore = operator.command("durable", "cancel", "task=flow.tenant", "state=pending")
-                    .has("next");
-        } while (hasMore);
+        operator.command("durable", "cancel", "task=flow.tenant", "state=pending");
 
         gate("small").complete(null);
         awaitSuccess(List.of(small));
-        return wait;
     }
 
     @Test

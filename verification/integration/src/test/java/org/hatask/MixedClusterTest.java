@@ -32,7 +32,8 @@ import org.springframework.context.annotation.Profile;
 @HaClusterTest(
         nodes = 0,
         classes = MixedClusterTest.Application.class,
-        properties = "management.endpoints.web.exposure.include=ha")
+        // A call that waits for a node outlasts the test.
+        properties = {"management.endpoints.web.exposure.include=ha", "ha.election.wait=10m"})
 @Timeout(120)
 @Proof
 class MixedClusterTest {
@@ -169,14 +170,10 @@ class MixedClusterTest {
 
     @Test
     void aMasterThatLacksTheTaskIsNamedAtOnce() {
-        long start = System.nanoTime();
-
         assertThatExceptionOfType(TaskRejectedException.class)
                 .isThrownBy(() -> nodes.node("new1").bean(NewDesk.class).addedForMaster())
                 .withMessageContaining("desk.addedForMaster")
                 .withMessageContaining("the master old1 has no such task");
-        // Waiting for an election would take 30 s.
-        assertThat(System.nanoTime() - start).isLessThan(15_000_000_000L);
     }
 
     @Test

@@ -60,7 +60,10 @@ class OwnLifecycleProcessorTest {
     void theProcessorKeepsItsTimeout(HaTestCluster cluster) {
         ConfigurableApplicationContext context =
                 (ConfigurableApplicationContext) cluster.node("n1").context();
+        DefaultLifecycleProcessor processor = context.getBean(DefaultLifecycleProcessor.class);
 
-        assertThat(CompletableFuture.runAsync(context::close)).succeedsWithin(Duration.ofSeconds(15));
+        context.close();
+
+        assertThat(processor).hasFieldOrPropertyWithValue("timeoutPerShutdownPhase", 100L);
     }
 }

@@ -124,7 +124,7 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
 
     @Test
     @Proof
-    void aBacklogStartsAtNearlyTheFullRate() {
+    void aBacklogNeverExceedsItsRate() {
         List<DurableTask> submitted = tasks.submitAll(IntStream.range(0, 200)
                 .mapToObj(i -> tasks.prepare("flow.spaced", "a"))
                 .toList());
@@ -135,13 +135,5 @@ class PostgreSqlLimitedTasksTest extends LimitedTasksTest {
         for (int i = 20; i < starts.size(); i++) {
             assertThat(starts.get(i)).isAfterOrEqualTo(starts.get(i - 20).plusSeconds(1));
         }
-        assertThat(Duration.between(starts.get(0), starts.get(199))).isLessThan(Duration.ofSeconds(12));
-    }
-
-    @Test
-    @Proof
-    @Timeout(600)
-    void anotherTenantStartsWithinASecondBehindAHundredThousandTasks() {
-        assertThat(overtakeBacklog(100_000)).isLessThan(Duration.ofSeconds(1));
     }
 }

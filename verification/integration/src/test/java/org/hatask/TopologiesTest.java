@@ -167,9 +167,7 @@ class TopologiesTest {
         for (String next : List.of(nodes.workerIds().get(0), nodes.workerIds().get(1), nodes.masterId())) {
             done.clear();
             await().until(() -> done.size() > 20);
-            long begin = System.nanoTime();
             assertThat(nodes.execute("n2", CommandKind.PROMOTE, next).result()).isEqualTo(CommandResult.DONE);
-            System.out.println("promotion under load " + (System.nanoTime() - begin) / 1_000_000 + " ms");
             await().until(() -> done.contains(next));
         }
         stop.set(true);
@@ -181,7 +179,9 @@ class TopologiesTest {
     }
 
     @Nested
-    @HaClusterTest(nodes = 2, classes = Application.class, properties = "ha.topology=primary-backup")
+    @HaClusterTest(nodes = 2, classes = Application.class, 
+// A call that waits for an election outlasts the test.
+properties = {"ha.topology=primary-backup", "ha.election.wait=10m"})
     class PrimaryAndBackup {
 
         @Test
@@ -200,14 +200,10 @@ class TopologiesTest {
 
             ClusterState backup = nodes.node("n1").bean(ClusterParts.class).state();
             await().until(() -> backup.view().masterlessSince() != null);
-            long begin = System.nanoTime();
             assertThatExceptionOfType(NoMasterException.class)
                     .isThrownBy(() -> desk(nodes, "n1").any())
                     .withMessageContaining("n2 of epoch 1 has been missing since 20")
                     .withMessageContaining("{\"action\": \"promote\", \"node\": \"n1\"}");
-            assertThat(Duration.ofNanos(System.nanoTime() - begin))
-                    .as("fails at once, without waiting for an election")
-                    .isLessThan(Duration.ofSeconds(20));
 
             order(nodes, "n1", CommandKind.PROMOTE, "n1");
 

@@ -33,7 +33,7 @@ public final class TestZooKeeper {
         // standaloneEnabled is static in ZooKeeper, and would be inherited from an ensemble that ran earlier in this
         // JVM.
         Map<String, Object> properties =
-                Map.of("standaloneEnabled", "true", "maxSessionTimeout", "60000", "clientPortAddress", LOOPBACK);
+                Map.of("standaloneEnabled", "true", "maxSessionTimeout", "600000", "clientPortAddress", LOOPBACK);
         return new TestingServer(new InstanceSpec(null, port, -1, -1, true, -1, tickMillis, -1, properties), true);
     }
 

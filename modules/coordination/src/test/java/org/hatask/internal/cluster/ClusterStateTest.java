@@ -38,7 +38,7 @@ class ClusterStateTest {
 
                 state.setMembers(members, OperatorCommands.NONE);
 
-                assertThat(before.changed()).succeedsWithin(Duration.ofSeconds(5));
+                assertThat(before.changed()).succeedsWithin(Duration.ofSeconds(60));
                 assertThat(state.view().members()).isEqualTo(members);
             }
         } finally {

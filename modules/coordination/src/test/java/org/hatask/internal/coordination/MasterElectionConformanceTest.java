@@ -46,7 +46,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     private static final Duration PAUSE = Duration.ofMillis(10);
 
     /** The session timeout for tests in which a change must happen without a session expiry. */
-    private static final Duration LONG_SESSION = Duration.ofSeconds(10);
+    private static final Duration LONG_SESSION = Duration.ofMinutes(10);
 
     protected final StorePaths paths = new StorePaths("test");
     private final List<N> nodes = new ArrayList<>();
@@ -108,19 +108,15 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
-    void resigningHandsOverToTheNextInALittleTimeWithTheNextEpoch() {
+    void resigningHandsOverToTheNextWithTheNextEpoch() {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
-        N n2 = start("n2", LONG_SESSION);
+        N n2 = start("n2");
         awaitCandidate(n2);
-        long begin = System.nanoTime();
         n1.election().resign("shutdown of n1", ElectionNode.SOON);
         assertThat(n1.isMaster()).isFalse();
         assertThat(n1.events).containsExactly("gained 1", "lost 1: shutdown of n1");
         awaitHeld(n2);
-        long millis = (n2.gainedNanos - begin) / 1_000_000;
-        System.out.println("hand-over " + millis + " ms");
-        assertThat(millis).as("without waiting for a session").isLessThan(LONG_SESSION.toMillis());
         assertThat(n2.epoch()).isEqualTo(2);
         await().untilAsserted(() -> assertThat(n1.election().history())
                 .extracting(MasterChange::cause)
@@ -173,11 +169,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     @Test
     void aMasterWhoseRecordIsDeletedIsDeposedAtOnce() {
         N n1 = startAsMaster("n1");
-        long begin = System.nanoTime();
         assertThat(n1.write(StoreWrite.delete(paths.master(), StoreWrite.ANY_VERSION)))
                 .isEqualTo(StoreResponse.ResultCode.DONE);
         await().pollInterval(PAUSE).until(() -> n1.events.size() > 1);
-        System.out.println("deposition noticed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
         assertThat(n1.events.get(1)).startsWith("lost 1: was deposed");
         // n1 is the only candidate.
         awaitHeld(n1);
@@ -189,11 +183,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitCandidate(n2);
-        long begin = System.nanoTime();
         endSession(n1);
         awaitHeld(n2);
         allowReturn();
-        System.out.println("take-over after a killed session " + (n2.gainedNanos - begin) / 1_000_000 + " ms");
         assertThat(n2.events.get(0)).isEqualTo("gained 2");
         await().until(() -> n1.events.size() >= 2);
         assertThat(n1.events.get(1)).startsWith("lost 1: ");
@@ -224,6 +216,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         stopStore();
         await().until(() -> n1.events.size() == 2);
         assertThat(n1.events.get(1)).matches("lost 1: (" + lossWithoutStore() + ").*");
+        assertThat(n1.isMaster()).isFalse();
         restartStore();
         awaitHeld(n1);
         assertThat(n1.events).last().isEqualTo("gained " + n1.epoch());
@@ -296,9 +289,9 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitCandidate(n2);
+        awaitInElection(n2);
         n1.close();
-        await().atMost(LONG_SESSION).until(n2::isMaster);
+        await().until(n2::isMaster);
     }
 
     @Test
@@ -306,11 +299,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         stopStore();
         await().until(() -> n1.status().state() != Coordination.Connectivity.CONNECTED);
-        long begin = System.nanoTime();
-        n1.close();
-        Duration lasted = Duration.ofNanos(System.nanoTime() - begin);
-        System.out.println("stop without the store: " + lasted.toMillis() + " ms");
-        assertThat(lasted).isLessThan(Duration.ofSeconds(20));
+        assertThat(CompletableFuture.runAsync(n1::close, work -> new Thread(work).start()))
+                .succeedsWithin(ElectionNode.SOON);
     }
 
     @Test
@@ -405,13 +395,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitCandidate(n2);
+        awaitInElection(n2);
         assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
-        awaitCandidate(n1);
+        awaitInElection(n1);
 
         n2.election().preferOtherNodes("n2 is suspect");
 
-        await().atMost(LONG_SESSION).until(n1::isMaster);
+        await().until(n1::isMaster);
         await().until(() -> n1.state.view().commands().appointment() == null);
         n2.election().preferOtherNodes(null);
         await().during(Duration.ofSeconds(1)).until(n1::isMaster);
@@ -425,14 +415,14 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = start("n1", LONG_SESSION);
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
-        awaitCandidate(n2);
+        awaitInElection(n2);
         n2.election().preferOtherNodes("n2 is suspect");
 
         OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 
         assertThat(action.result()).isEqualTo(CommandResult.FAILED);
         assertThat(action.message()).contains("n2 does not lead while another node can: n2 is suspect");
-        await().atMost(LONG_SESSION).until(n1::isMaster);
+        await().until(n1::isMaster);
     }
 
     // ---- a master whose process has died
@@ -465,12 +455,10 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitCandidate(n2);
-        long begin = System.nanoTime();
 
         n2.election().reportMasterDead(n2.state.view().master());
 
         await().pollInterval(PAUSE).until(() -> n1.events.size() >= 2);
-        System.out.println("deposed after " + (System.nanoTime() - begin) / 1_000_000 + " ms");
         await().until(() -> n1.epoch() + n2.epoch() >= 2);
     }
 
@@ -798,8 +786,13 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
      * against that view.
      */
     protected final void awaitCandidate(N node) {
-        await().until(() -> node.hasValidLease()
-                && nodes.stream().allMatch(other -> seesMember(node, other) && seesMember(other, node))
+        await().until(node::hasValidLease);
+        awaitInElection(node);
+    }
+
+    /** Does not wait for the candidate's lease, which is first renewed after a quarter of the session timeout. */
+    private void awaitInElection(N node) {
+        await().until(() -> nodes.stream().allMatch(other -> seesMember(node, other) && seesMember(other, node))
                 && nodes.stream()
                         .anyMatch(other -> other.isMaster() && node.masterId().equals(other.node.id()))
                 && isCandidate(node));

@@ -1,5 +1,8 @@
 package org.hatask.internal.link;
 
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -332,7 +335,8 @@ class LinkTransportTest {
 
     @Test
     @Extended
-    void silentPeerIsAvoidedAlsoWhereItOpenedALinkItself() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void silentPeerIsAvoidedAlsoWhereItOpenedALinkItself(CapturedOutput output) {
         TestNode a = start("a", QUICK);
         TestNode b = start("b", QUICK);
         TcpProxy toB = keep(new TcpProxy(b.port()));
@@ -351,11 +355,12 @@ class LinkTransportTest {
         toA.freeze();
         toB.freeze();
 
-        // Well below the timeout of an accepted link, which is four times as long.
-        await().atMost(Duration.ofSeconds(10)).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(a.transport.isReachable(behindProxy)).isFalse();
             assertThat(a.transport.links()).isEmpty();
         });
+        // The accepted link has not waited for its own timeout, which is four times as long.
+        await().during(Duration.ofMillis(200)).untilAsserted(() -> assertThat(output).contains("No heartbeat from node b for 3s").doesNotContain("No heartbeat from node b for 12s"));
     }
 
     @Test

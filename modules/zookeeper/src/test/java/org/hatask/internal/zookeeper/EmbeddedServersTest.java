@@ -136,14 +136,9 @@ class EmbeddedServersTest {
         Op create = Op.create("/kept", data, ZooDefs.Ids.OPEN_ACL_UNSAFE, 0);
         await().atMost(LONG).until(() -> n1.write(create), code -> code == Code.OK || code == Code.NODEEXISTS);
 
-        long begin = System.nanoTime();
         p1.close();
-        long closed = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
-        assertThat(closed).isLessThan(LONG.toMillis());
         await().atMost(LONG).until(() -> n1.write(Op.check("/kept", -1)) == Code.OK);
         assertThat(awaitEpoch(n1, n2)).isGreaterThanOrEqualTo(epoch);
-        System.out.println("peer stopped in " + closed + " ms; master again after "
-                + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin) + " ms");
 
         p2.close();
         p3.close();

@@ -78,7 +78,6 @@ class LatchElectionTest extends ZooKeeperElectionTest {
             awaitHeld(n1);
             List<Coordination.Connectivity> states = new CopyOnWriteArrayList<>();
 
-            long begin = System.nanoTime();
             way.answerOnlyPings();
             await().pollInterval(Duration.ofMillis(20)).until(() -> {
                 boolean held = n1.isMaster();
@@ -86,8 +85,6 @@ class LatchElectionTest extends ZooKeeperElectionTest {
                 return !held;
             });
 
-            long millis = (System.nanoTime() - begin) / 1_000_000;
-            System.out.println("held for " + millis + " ms more over a connection that answers pings only");
             assertThat(states).containsOnly(Coordination.Connectivity.CONNECTED);
             await().until(() -> n1.events.size() >= 2);
             assertThat(n1.events.get(1)).startsWith("lost 1: the lease expired");

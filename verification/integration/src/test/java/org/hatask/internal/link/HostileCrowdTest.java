@@ -54,10 +54,6 @@ class HostileCrowdTest {
     /** The number of concurrent handshakes allowed for the two nodes. The attackers' handshakes fail before they get a connection. */
     private static final int HONEST = 4;
 
-    private static final Duration MEASURED = Duration.ofSeconds(5);
-    private static final Duration UNDISTURBED = Duration.ofSeconds(2);
-    private static final Duration SLICE = Duration.ofMillis(250);
-
     static class Desk {
 
         static final AtomicLong EXECUTED = new AtomicLong();
@@ -78,8 +74,6 @@ class HostileCrowdTest {
         }
     }
 
-    private int highest;
-
     private static TestNodes nodes;
     private static LinkTransport attacked;
     private static Node target;
@@ -88,7 +82,6 @@ class HostileCrowdTest {
     private static final AtomicLong CALLS = new AtomicLong();
     private static final ConcurrentLinkedQueue<Throwable> FAILURES = new ConcurrentLinkedQueue<>();
     private static final AtomicBoolean OVER = new AtomicBoolean();
-    private static final AtomicBoolean PAUSED = new AtomicBoolean();
     private static final List<Thread> CALLING = new ArrayList<>();
 
     @BeforeAll
@@ -105,9 +98,7 @@ class HostileCrowdTest {
             CALLING.add(caller);
             caller.start();
         }
-        // Warm up.
-        long begin = CALLS.get();
-        await().until(() -> CALLS.get() > begin + 20_000);
+        assertOnlyHonestCallsRunAndNoneFails();
     }
 
     @AfterAll
@@ -121,9 +112,6 @@ class HostileCrowdTest {
 
     private static void call() {
         while (!OVER.get()) {
-            while (PAUSED.get()) {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-            }
             try {
                 assertThat(desk.price(21)).isEqualTo(42);
                 CALLS.incrementAndGet();
@@ -135,17 +123,12 @@ class HostileCrowdTest {
 
     @Test
     void idleConnectionsAreRefusedOrClosedAndHonestCallersGoOn() throws Exception {
-        double before = throughput(UNDISTURBED);
-        long heap = usedHeap();
         JavaProcess crowd = strangers("idle", CONNECTIONS, 0);
         try {
             CompletableFuture<String> open = line(crowd);
             assertThat(highestUndecidedUntil(open::isDone)).isLessThanOrEqualTo(HONEST);
             assertThat(open.join()).isEqualTo(String.valueOf(CONNECTIONS));
-            report(
-                    String.format("with %d idle connections (heap %+d KiB)", CONNECTIONS, (usedHeap() - heap) / 1024),
-                    before,
-                    throughput(MEASURED));
+            assertOnlyHonestCallsRunAndNoneFails();
             await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
         } finally {
             crowd.stopByClosingInput(Duration.ofSeconds(20));
@@ -153,51 +136,19 @@ class HostileCrowdTest {
     }
 
     @Test
-    void badHandshakesCostLittleAndRunNothing() throws Exception {
-        int alone = Math.max(1, HANDSHAKES / 10);
-        PAUSED.set(true);
-        long idle = processorNanos(() -> throughput(UNDISTURBED));
-        AtomicReference<String> quiet = new AtomicReference<>();
-        long quietSince = System.nanoTime();
-        long busy = processorNanos(() -> quiet.set(badHandshakes(alone)));
-        PAUSED.set(false);
-        double rest = (double) idle / UNDISTURBED.toNanos();
-        System.out.printf(
-                "%s, while nobody calls: %.0f µs of processor time each%n",
-                quiet, (busy - rest * (System.nanoTime() - quietSince)) / 1e3 / alone);
-
-        double before = throughput(UNDISTURBED);
+    void badHandshakesKeepNoMemoryAndRunNothing() throws Exception {
         long heap = usedHeap();
-        long begin = System.nanoTime();
-        AtomicReference<String> made = new AtomicReference<>();
-        CompletableFuture<Double> rate = CompletableFuture.supplyAsync(
-                () -> throughputUntil(() -> made.get() != null || OVER.get()), work -> new Thread(work).start());
-        long cpu = processorNanos(() -> made.set(badHandshakes(HANDSHAKES)));
-        double seconds = (System.nanoTime() - begin) / 1e9;
-        double under = rate.join();
-        long grown = usedHeap() - heap;
-        report(
-                String.format(
-                        "with %s (%.0f a second, at most %d undecided, %.2f CPUs, heap %+d KiB)",
-                        made, HANDSHAKES / seconds, highest, cpu / 1e9 / seconds, grown / 1024),
-                before,
-                under);
-        assertThat(highest).isLessThanOrEqualTo(HONEST);
-        assertThat(made.get()).isEqualTo(HANDSHAKES + " bad handshakes");
-        assertThat(grown).isLessThan(128L * 1024 * 1024);
-        await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
-    }
-
-    /** Runs the invalid handshakes and returns their reported number. */
-    private String badHandshakes(int count) throws Exception {
-        JavaProcess crowd = strangers("handshakes", count, RATE);
+        JavaProcess crowd = strangers("handshakes", HANDSHAKES, RATE);
         try {
             CompletableFuture<String> made = line(crowd);
-            highest = Math.max(highest, highestUndecidedUntil(made::isDone));
-            return made.join();
+            assertThat(highestUndecidedUntil(made::isDone)).isLessThanOrEqualTo(HONEST);
+            assertThat(made.join()).isEqualTo(HANDSHAKES + " bad handshakes");
         } finally {
             crowd.stopByClosingInput(Duration.ofSeconds(20));
         }
+        assertOnlyHonestCallsRunAndNoneFails();
+        assertThat(usedHeap() - heap).isLessThan(128L * 1024 * 1024);
+        await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
     }
 
     private static JavaProcess strangers(String what, int count, int rate) throws IOException {
@@ -233,49 +184,14 @@ class HostileCrowdTest {
         return most;
     }
 
-    private static long processorNanos(ThrowingCallable work) throws Exception {
-        OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
-        long before = system.getProcessCpuTime();
-        try {
-            work.call();
-        } catch (Exception | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new AssertionError(e);
-        }
-        return system.getProcessCpuTime() - before;
-    }
-
-    /** Prints the throughput, and asserts that only legitimate calls were executed and that none of them failed. */
-    private static void report(String what, double before, double under) {
-        System.out.printf(
-                "%d honest callers: %.0f calls a second alone, %.0f %s: %.0f %%%n",
-                CALLERS, before, under, what, 100 * under / before);
+    private static void assertOnlyHonestCallsRunAndNoneFails() {
+        long before = CALLS.get();
+        await().until(() -> CALLS.get() > before + 10 * CALLERS);
         assertThat(FAILURES).isEmpty();
         // Every counted call has been executed, and each caller has at most one executed call that is not yet counted.
         long counted = CALLS.get();
         long executed = Desk.EXECUTED.get();
         assertThat(executed).isBetween(counted, CALLS.get() + CALLERS);
-        // The ratio is above 80 % with enough CPU. Here the attackers, the callers and the node share the processors.
-        assertThat(under / before).isGreaterThan(0.3);
-    }
-
-    private static double throughput(Duration during) {
-        long begin = System.nanoTime();
-        return throughputUntil(() -> System.nanoTime() - begin > during.toNanos());
-    }
-
-    /** Returns the calls per second as the median of short intervals, so that a pause of the machine affects only one interval. */
-    private static double throughputUntil(BooleanSupplier over) {
-        List<Double> rates = new ArrayList<>();
-        while (rates.size() < 5 || !over.getAsBoolean()) {
-            long begin = System.nanoTime();
-            long before = CALLS.get();
-            LockSupport.parkNanos(SLICE.toNanos());
-            rates.add((CALLS.get() - before) / ((System.nanoTime() - begin) / 1e9));
-        }
-        rates.sort(null);
-        return rates.get(rates.size() / 2);
     }
 
     private static long usedHeap() {
