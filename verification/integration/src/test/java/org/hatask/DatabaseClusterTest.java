@@ -3,7 +3,6 @@ package org.hatask;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.node.ClusterParts;
 import org.junit.jupiter.api.AfterEach;

@@ -32,8 +32,8 @@ import org.springframework.stereotype.Component;
 @HaClusterTest(
         nodes = 2,
         classes = {EngineAlone.Application.class, DrainTest.Desk.class},
-// A drain or a call that waits for its timeout outlasts the test.
-properties = {"spring.lifecycle.timeout-per-shutdown-phase=10m", "ha.election.wait=10m"})
+        // A drain or a call that waits for its timeout outlasts the test.
+        properties = {"spring.lifecycle.timeout-per-shutdown-phase=10m", "ha.election.wait=10m"})
 @Timeout(120)
 @TasksInH2
 @Extended

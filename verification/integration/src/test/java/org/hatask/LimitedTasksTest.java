@@ -125,7 +125,9 @@ class LimitedTasksTest {
     @Test
     void anotherTenantOvertakesABacklog() {
         gate("large");
-        tasks.submitAll(IntStream.range(0, 20).mapToObj(i -> tasks.prepare("flow.tenant", "large")).toList());
+        tasks.submitAll(IntStream.range(0, 20)
+                .mapToObj(i -> tasks.prepare("flow.tenant", "large"))
+                .toList());
         awaitStarts("large");
         DurableTask small = tasks.submit("flow.tenant", "small");
         gate("small");

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.LimitedTasks.STARTS;
 import static org.hatask.LimitedTasks.gate;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +17,6 @@ import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.transaction.support.TransactionTemplate;
 

@@ -1,7 +1,7 @@
 package org.hatask;
 
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import java.net.InetAddress;
@@ -90,7 +90,8 @@ class ReachabilityTest {
     void aNodeWithAnotherKeyCannotCallATask() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
             nodes.start("stranger", OTHER_KEY, "ha.node.accepts-tasks=false", "ha.election.wait=3s");
-            await().until(() -> nodes.bean("stranger", HaCluster.class).members().size() == 2);
+            await().until(() ->
+                    nodes.bean("stranger", HaCluster.class).members().size() == 2);
 
             assertThatExceptionOfType(NoNodeAvailableException.class)
                     .isThrownBy(nodes.bean("stranger", WhereDesk.class)::where);

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -179,9 +178,11 @@ class TopologiesTest {
     }
 
     @Nested
-    @HaClusterTest(nodes = 2, classes = Application.class, 
-// A call that waits for an election outlasts the test.
-properties = {"ha.topology=primary-backup", "ha.election.wait=10m"})
+    @HaClusterTest(
+            nodes = 2,
+            classes = Application.class,
+            // A call that waits for an election outlasts the test.
+            properties = {"ha.topology=primary-backup", "ha.election.wait=10m"})
     class PrimaryAndBackup {
 
         @Test

@@ -37,18 +37,26 @@ class MutationsTest {
         // Modules such as integration/boot4 share the sources in their parent folder.
         Path sources = ROOT.resolve(mutation.get("module").replaceFirst("/boot\\d$", "") + "/src/test");
         String[] test = mutation.get("test").split("#");
-        assertThat(hasMethod(sources, test[0], test[1]))
-                .as("the test of %s exists", file)
+        assertThat(isInCiRun(sources, test[0], test[1]))
+                .as("the test of %s exists, and is no proof", file)
                 .isTrue();
     }
 
-    private static boolean hasMethod(Path sources, String type, String method) throws IOException {
+    private static boolean isInCiRun(Path sources, String type, String method) throws IOException {
         try (Stream<Path> files = Files.walk(sources)) {
-            Path file = files.filter(each -> each.endsWith(type + ".java")).findAny().orElse(null);
+            Path file = files.filter(each -> each.endsWith(type + ".java"))
+                    .findAny()
+                    .orElse(null);
             String source = file == null ? "" : Files.readString(file);
-            Matcher superclass = Pattern.compile("class " + type + " extends (\\w+)").matcher(source);
+            Matcher superclass =
+                    Pattern.compile("class " + type + " extends (\\w+)").matcher(source);
+            // The annotations of a declaration follow the last empty line before the declaration.
+            Pattern proof = Pattern.compile("@Proof\\R(.+\\R)*?.*(class " + type + " | " + method + "\\()");
+            if (proof.matcher(source).find()) {
+                return false;
+            }
             return source.contains(" " + method + "(")
-                    || (superclass.find() && hasMethod(sources, superclass.group(1), method));
+                    || (superclass.find() && isInCiRun(sources, superclass.group(1), method));
         }
     }
 }

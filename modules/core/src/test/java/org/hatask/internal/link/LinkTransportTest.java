@@ -1,8 +1,5 @@
 package org.hatask.internal.link;
 
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.junit.jupiter.api.extension.ExtendWith;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,8 +31,11 @@ import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests real connections between nodes in one JVM, each with its own Tomcat. */
 @Timeout(120)
@@ -360,7 +360,9 @@ class LinkTransportTest {
             assertThat(a.transport.links()).isEmpty();
         });
         // The accepted link has not waited for its own timeout, which is four times as long.
-        await().during(Duration.ofMillis(200)).untilAsserted(() -> assertThat(output).contains("No heartbeat from node b for 3s").doesNotContain("No heartbeat from node b for 12s"));
+        await().during(Duration.ofMillis(200)).untilAsserted(() -> assertThat(output)
+                .contains("No heartbeat from node b for 3s")
+                .doesNotContain("No heartbeat from node b for 12s"));
     }
 
     @Test

@@ -2,17 +2,18 @@ package org.hatask.internal.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import org.junit.jupiter.api.Test;
-import org.hatask.internal.coordination.store.StoreSession;
-import org.hatask.internal.coordination.store.StoreWrite;
-import java.util.List;
+
 import java.time.Duration;
+import java.util.List;
 import org.apache.curator.test.TestingServer;
 import org.hatask.internal.coordination.StoreConformanceTest;
 import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.StoreSession;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
@@ -64,8 +65,10 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
         sessionTimeout = Duration.ofSeconds(2);
         CoordinationStore store = connect("a");
         List<StoreWrite> renewal = List.of(StoreWrite.exists(store.paths().root()));
-        StoreSession session = await().until(store::session,
-                current -> current != null && current.write(renewal).join().isDone() && current.hasValidLease());
+        StoreSession session = await().until(
+                        store::session,
+                        current ->
+                                current != null && current.write(renewal).join().isDone() && current.hasValidLease());
         long renewed = System.nanoTime();
 
         await().until(() -> System.nanoTime() - renewed >= session.timeout().toNanos());

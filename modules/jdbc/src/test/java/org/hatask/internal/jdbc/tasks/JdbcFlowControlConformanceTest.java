@@ -1,13 +1,13 @@
 package org.hatask.internal.jdbc.tasks;
 
-import java.sql.SQLException;
-import java.sql.Statement;
-import java.sql.Connection;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -344,7 +344,10 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         try {
             if (database != Database.H2 && !connection.isClosed() && !connection.getAutoCommit()) {
                 try (Statement statement = connection.createStatement()) {
-                    statement.execute(database == Database.MYSQL ? "SET wait_timeout = 600" : "SET LOCAL idle_in_transaction_session_timeout = 0");
+                    statement.execute(
+                            database == Database.MYSQL
+                                    ? "SET wait_timeout = 600"
+                                    : "SET LOCAL idle_in_transaction_session_timeout = 0");
                 }
             }
         } catch (SQLException e) {
