@@ -50,8 +50,8 @@ class MutationsTest {
             String source = file == null ? "" : Files.readString(file);
             Matcher superclass =
                     Pattern.compile("class " + type + " extends (\\w+)").matcher(source);
-            // The annotations of a declaration follow the last empty line before the declaration.
-            Pattern proof = Pattern.compile("@Proof\\R(.+\\R)*?.*(class " + type + " | " + method + "\\()");
+            // Only other annotations may stand between @Proof and the declaration.
+            Pattern proof = Pattern.compile("@Proof\\R[^;]*(class " + type + " |\\S " + method + "\\()");
             if (proof.matcher(source).find()) {
                 return false;
             }

@@ -130,6 +130,8 @@ class HostileRowsTest {
         String tree = "{'.type':'" + jackson
                 + ".jackson.databind.JsonNode','.value':[{'.type':'org.apache.catalina.connector.Connector'}]}";
 
+        assertUnreadable(
+                "[{'.type':'org.apache.tomcat.util.descriptor.web.ErrorPage'}]", "neither in the task's signature");
         assertUnreadable("[" + opener + "," + tree + "]", "neither in the task's signature");
     }
 
