@@ -59,6 +59,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} send no tasks to {{ $labels.peer }}."
+      - alert: HaNodeExcluded
+        expr: max by (job, node, task, reason) (ha_node_excluded) == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Node {{ $labels.node }} of {{ $labels.job }} is {{ $labels.reason }} for task {{ $labels.task }}."
       - alert: HaPanic
         expr: max by (job) (ha_breaker_panic) == 1
         for: 1m

@@ -19,7 +19,6 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.node.ClusterParts;
-import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -178,8 +177,7 @@ class LabelsTest {
                 plain.bean(ClusterParts.class).commands().submit(command(CommandKind.DRAIN, "gpu2")), "labels eu, gpu");
         assertThat(String.valueOf(plain.bean(HaEndpoint.class).detail("explain", "render", null, null, null)))
                 .containsOnlyOnce("the node lacks the label gpu");
-        assertThat(gpu1.bean(Engine.class).health().hasHealthyOthers()).isTrue();
-        assertThat(gpu2.bean(Engine.class).health().hasHealthyOthers()).isFalse();
+
         assertThat(plain.bean(HaEndpoint.class).report().members())
                 .extracting(HaReport.MemberInfo::labels)
                 .containsExactly(Set.of("gpu"), Set.of("gpu", "eu"), Set.of());

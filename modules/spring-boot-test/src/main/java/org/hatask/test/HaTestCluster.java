@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.hatask.HaCluster;
-import org.hatask.HaNode;
 import org.hatask.internal.cluster.CommandHandler;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.hatask.internal.execute.TaskObserver;
@@ -366,8 +366,9 @@ public final class HaTestCluster {
 
     private static boolean agreeOnMembers(List<HaTestNode> members) {
         Set<String> ids = members.stream().map(HaTestNode::id).collect(Collectors.toSet());
-        return members.stream().allMatch(node -> node.bean(HaCluster.class).members().stream()
-                .map(HaNode::id)
+        return members.stream().allMatch(node -> node.bean(ClusterParts.class).state().view().members().stream()
+                .filter(member -> !member.marks().starting())
+                .map(Node::id)
                 .collect(Collectors.toSet())
                 .equals(ids));
     }

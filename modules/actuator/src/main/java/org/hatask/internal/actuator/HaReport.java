@@ -16,6 +16,7 @@ import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.HistoryEntry;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
+import org.hatask.internal.health.Finding;
 import org.hatask.internal.health.SickTask;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.hatask.internal.masteronly.StandbyStatus;
@@ -393,7 +394,8 @@ public record HaReport(
     /**
      * The health of a member according to this node.
      *
-     * @param status {@code UP}, {@code UNREACHABLE}, {@code SICK}, {@code SUSPECT}, {@code PROBING} or {@code RAMPING}
+     * @param status {@code UP}, {@code UNREACHABLE}, {@code SICK}, {@code SUSPECT}, {@code PROBING}, {@code RAMPING},
+     *     {@code STARTING}, {@code UNFIT} or {@code FAILING}
      * @param reason why the member is not up, or null
      * @param since the start of this status, by this node's clock
      */
@@ -405,8 +407,11 @@ public record HaReport(
      * @param panic whether so many nodes are sick that none is excluded from calls
      * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
      *     the nodes
+     * @param findings the nodes that are starting or unfit, or that keep failing a task
+     * @param forcedOpen the ids of the nodes whose circuit breaker an operator has forced open on this node
      */
-    public record FailureDetectionInfo(boolean panic, List<SickTask> sickTasks) {}
+    public record FailureDetectionInfo(
+            boolean panic, List<SickTask> sickTasks, List<Finding> findings, List<String> forcedOpen) {}
 
     /**
      * The load of a node.

@@ -30,6 +30,7 @@ import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.health.Finding;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.link.Reachability;
 import org.hatask.internal.masteronly.MasterComponents;
@@ -54,6 +55,7 @@ public final class HaReporter {
     private final Dispatcher dispatcher;
     private final TaskExecutor executor;
     private final NodeHealth health;
+    private final Supplier<List<Finding>> currentFindings;
     private final Reachability reachability;
     private final MemberReporter members;
     private final StatisticsPoller poller;
@@ -84,6 +86,7 @@ public final class HaReporter {
         this.dispatcher = engine.dispatcher();
         this.executor = engine.executor();
         this.health = engine.health();
+        this.currentFindings = engine.marks()::findings;
         this.reachability = engine.reachability();
         this.members = new MemberReporter(registry, engine.transport(), health);
         this.poller = new StatisticsPoller(engine.transport()::poll, System::nanoTime);
@@ -192,17 +195,22 @@ public final class HaReporter {
                 .forEach(node -> componentsByNode.put(node.id(), NodeStatistics.ComponentOnNode.declaredBy(node)));
         statistics.nodes().forEach((id, node) -> componentsByNode.put(id, node.components()));
         componentsByNode.put(self.id(), ownComponents());
+        List<Finding> findings = currentFindings.get();
+        List<String> forcedOpen = view.members().stream()
+                .filter(node -> health.withoutForcedOpen(List.of(node)).isEmpty())
+                .map(Node::id)
+                .toList();
         return new StatusEvaluator.StatusInput(
                 clock.instant(),
                 self,
                 master(view),
                 masterless(view, self),
                 architecture.election().equals("manual"),
-                members.members(view, groups, statistics),
+                members.members(view, groups, statistics, findings),
                 groups,
                 departed,
                 coordination.status(),
-                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks()),
+                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings, forcedOpen),
                 standby.get(),
                 componentsByNode,
                 roles(task -> !task.isStored()),

@@ -6,10 +6,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.health.Finding;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.link.LinkInfo;
@@ -38,15 +40,21 @@ final class MemberReporter {
         this.health = health;
     }
 
-    List<HaReport.MemberInfo> members(ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics) {
+    List<HaReport.MemberInfo> members(
+            ClusterView view, List<HaReport.GroupInfo> groups, ClusterStatistics statistics, List<Finding> findings) {
         List<LinkInfo> links = transport.links();
         Map<String, Map<String, Integer>> partitionCountsByNode = new HashMap<>();
         groups.forEach(group -> group.masters().forEach(master -> partitionCountsByNode
                 .computeIfAbsent(master.id(), any -> new TreeMap<>())
                 .put(group.name(), master.partitions())));
         return view.members().stream()
-                .map(node ->
-                        member(view, node, partitionCountsByNode.getOrDefault(node.id(), Map.of()), links, statistics))
+                .map(node -> member(
+                        view,
+                        node,
+                        partitionCountsByNode.getOrDefault(node.id(), Map.of()),
+                        links,
+                        statistics,
+                        findings))
                 .toList();
     }
 
@@ -55,7 +63,8 @@ final class MemberReporter {
             Node node,
             Map<String, Integer> partitionCountsByGroup,
             List<LinkInfo> links,
-            ClusterStatistics statistics) {
+            ClusterStatistics statistics,
+            List<Finding> findings) {
         NodeReport report = node.isSameProcessAs(view.self()) ? transport.report() : lastReport(node, links);
         List<RunningTask> running = report == null ? null : running(report);
         return new HaReport.MemberInfo(
@@ -68,7 +77,7 @@ final class MemberReporter {
                 partitionCountsByGroup,
                 node.state().name(),
                 view.commands().drained().get(node.id()),
-                health(node),
+                health(node, findings),
                 node.masterEligible(),
                 node.acceptsTasks(),
                 node.links(),
@@ -117,9 +126,14 @@ final class MemberReporter {
                         report.heapMax() < 0 ? null : report.heapMax());
     }
 
-    private HaReport.HealthInfo health(Node node) {
+    private HaReport.HealthInfo health(Node node, List<Finding> findings) {
         NodeCondition condition = health.condition(node);
-        return new HaReport.HealthInfo(condition.status().name(), condition.reason(), condition.since());
+        boolean getsCalls = condition.status() == Status.UP || condition.status() == Status.RAMPING;
+        return findings.stream()
+                .filter(finding -> getsCalls && finding.node().equals(node.id()))
+                .findFirst()
+                .map(finding -> new HaReport.HealthInfo(finding.kind().name(), finding.reason(), finding.since()))
+                .orElse(new HaReport.HealthInfo(condition.status().name(), condition.reason(), condition.since()));
     }
 
     private @Nullable List<String> tasksMissingOnThisNode(Node node) {

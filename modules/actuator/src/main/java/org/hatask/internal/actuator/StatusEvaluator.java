@@ -29,6 +29,7 @@ import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
+import org.hatask.internal.health.Finding;
 import org.hatask.internal.link.LinkProblem;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.supervision.Supervisor;
@@ -184,6 +185,10 @@ final class StatusEvaluator {
                     node.health().since(),
                     noMasterAdvice());
         }
+        if (isForcedOpen(node)) {
+            return critical(
+                    Runbook.NODE_SICK, node.id(), "is master and gets no calls", null, "Close its circuit breaker");
+        }
         return node.acceptsTasks()
                 ? null
                 : critical(
@@ -271,7 +276,9 @@ final class StatusEvaluator {
     }
 
     private @Nullable Concern noNodeProblem(Role role) {
-        return input.members().stream().anyMatch(node -> isAvailable(node) && (role == Role.ANY || !isMaster(node)))
+        return input.members().stream()
+                        .anyMatch(node ->
+                                isAvailable(node) && !isForcedOpen(node) && (role == Role.ANY || !isMaster(node)))
                 ? null
                 : critical(
                         Runbook.NO_NODE_FOR_TASKS,
@@ -349,14 +356,16 @@ final class StatusEvaluator {
                         null,
                         "Resume them"));
         durable.longRuns()
-                .forEach(
-                        run -> warnAbout(
-                                Subject.ofTask(run.task(), run.id()),
-                                Runbook.LONG_RUN,
-                                run.node(),
-                                "has been running task " + run.task() + " (" + run.id() + ") for unusually long",
-                                run.startedAt().plus(run.expected()),
-                                "Check its progress or take a thread dump. Cancel it if it hangs; set slowAfter if the time is normal"));
+                .forEach(run -> warnAbout(
+                        Subject.ofTask(run.task(), run.id()),
+                        Runbook.LONG_RUN,
+                        run.node(),
+                        "has been running task " + run.task() + (run.id() == null ? "" : " (" + run.id() + ")")
+                                + " for unusually long",
+                        run.startedAt().plus(run.expected()),
+                        "Check its progress or take a thread dump. "
+                                + (run.id() == null ? "Restart the node" : "Cancel it")
+                                + " if it hangs; set slowAfter if the time is normal"));
         durable.unrunnable()
                 .forEach(tasks -> warnAbout(
                         Subject.ofTask(tasks.task(), null),
@@ -493,6 +502,10 @@ final class StatusEvaluator {
         return node.acceptsTasks() && node.state().equals("UP") && !isUnreachable(node);
     }
 
+    private boolean isForcedOpen(HaReport.MemberInfo node) {
+        return input.failureDetection().forcedOpen().contains(node.id());
+    }
+
     private boolean isUnreachable(HaReport.MemberInfo node) {
         return node.health().status().equals("UNREACHABLE")
                 && input.linkProblems().stream()
@@ -588,8 +601,11 @@ final class StatusEvaluator {
         }
         HaReport.HealthInfo health = node.health();
         String text = "is " + health.status() + (health.reason() == null ? "" : ": " + health.reason());
+        input.failureDetection().findings().stream()
+                .filter(finding -> finding.node().equals(node.id()) && finding.kind() != Finding.Kind.STARTING)
+                .forEach(finding -> reportFinding(node, finding));
         switch (health.status()) {
-            case "UP", "RAMPING" -> {}
+            case "UP", "RAMPING", "STARTING", "UNFIT", "FAILING" -> {}
             case "UNREACHABLE" -> {
                 if (!isMaster(node) && !blocksGroups(node)) { // Both cases already have a critical concern.
                     warn(
@@ -602,6 +618,19 @@ final class StatusEvaluator {
             }
             default -> warn(Runbook.NODE_SICK, node.id(), text, health.since(), "Check the node's log, load and heap");
         }
+    }
+
+    private void reportFinding(HaReport.MemberInfo node, Finding finding) {
+        String advice = input.manualElection() && isMaster(node)
+                ? "Promote another node, or fix the cause. The master is not replaced automatically"
+                : "Check the node's log and fix the cause. The node returns by itself";
+        concerns.add(new Concern(
+                Severity.WARNING,
+                node.id(),
+                "is " + finding.kind() + ": " + finding.reason(),
+                finding.since(),
+                advice,
+                Runbook.NODE_EXCLUDED.anchor()));
     }
 
     private void checkFailures() {

@@ -1,14 +1,19 @@
 package org.hatask.internal.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import org.hatask.internal.actuator.HaReport;
 import org.hatask.internal.actuator.HaReporter;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.health.Finding;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +38,29 @@ public final class EngineMeters implements MeterBinder {
         engine.transport().addReportListener(peers);
         binders.addAll(List.of(cluster, groups, peers));
         binders.add(new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget()));
+        binders.add(registry -> {
+            MultiGauge excluded = MultiGauge.builder("ha.node.excluded")
+                    .description("1 while this node is unfit, or keeps failing a task")
+                    .register(registry);
+            engine.marks()
+                    .addListener(findings ->
+                            excluded.register(rows(state.view().self().id(), findings)));
+        });
         if (reporter != null) {
             binders.add(new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns));
         }
+    }
+
+    private static List<MultiGauge.Row<?>> rows(String node, List<Finding> findings) {
+        List<MultiGauge.Row<?>> rows = new ArrayList<>();
+        for (Finding finding : findings) {
+            String task = Objects.toString(finding.task(), "*");
+            String reason = finding.kind().name().toLowerCase(Locale.ROOT);
+            rows.add(MultiGauge.Row.of(Tags.of("node", node, "task", task, "reason", reason), 1));
+        }
+        return rows.isEmpty()
+                ? List.of(MultiGauge.Row.of(Tags.of("node", node, "task", "*", "reason", "none"), 0))
+                : rows;
     }
 
     @Override

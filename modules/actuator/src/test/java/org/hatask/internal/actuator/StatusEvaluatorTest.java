@@ -45,7 +45,8 @@ class StatusEvaluatorTest {
     private HaReport.OwnNode self = SELF;
     private List<HaReport.GroupInfo> groups = List.of();
     private List<HaReport.DepartureInfo> departed = List.of();
-    private HaReport.FailureDetectionInfo failureDetection = new HaReport.FailureDetectionInfo(false, List.of());
+    private HaReport.FailureDetectionInfo failureDetection =
+            new HaReport.FailureDetectionInfo(false, List.of(), List.of(), List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable =
@@ -380,8 +381,8 @@ class StatusEvaluatorTest {
         departed = List.of(
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
-        failureDetection =
-                new HaReport.FailureDetectionInfo(true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)));
+        failureDetection = new HaReport.FailureDetectionInfo(
+                true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)), List.of(), List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 

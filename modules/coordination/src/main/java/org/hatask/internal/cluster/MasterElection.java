@@ -2,7 +2,6 @@ package org.hatask.internal.cluster;
 
 import java.time.Duration;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Elects the master. Publishes the current master to the {@link ClusterState}, and notifies a listener when this node gains or loses the
@@ -41,14 +40,6 @@ public interface MasterElection extends AutoCloseable {
      * @param cause the text for the history
      */
     void release(long epoch, String cause);
-
-    /**
-     * Leaves the mastership to any other node that can lead, and starts a hand-over if this node is master. Has no effect if only operators
-     * choose the master. Returns immediately.
-     *
-     * @param reason the text for the history, or null to return to the election
-     */
-    void preferOtherNodes(@Nullable String reason);
 
     /**
      * Reports that the master's address refuses connections. If enough nodes report this, they delete the master's records, so that the

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the limits that the node declares for its stored tasks
  * @param components the node's {@code @MasterOnly} beans
  * @param hasTaskStore false if the node runs its schedules from the coordination store
+ * @param marks the evidence that the node should get less work
  */
 public record Node(
         String id,
@@ -52,13 +53,15 @@ public record Node(
         MissingLabels missingLabels,
         List<TaskLimit> limits,
         NodeComponents components,
-        boolean hasTaskStore) {
+        boolean hasTaskStore,
+        NodeMarks marks) {
 
     public Node {
         // A stored record may lack these fields.
         links = Objects.requireNonNullElse(links, NodeLinks.BOTH);
         missingLabels = Objects.requireNonNullElse(missingLabels, MissingLabels.NONE);
         components = Objects.requireNonNullElse(components, NodeComponents.NONE);
+        marks = Objects.requireNonNullElse(marks, NodeMarks.NONE);
         limits = limits == null ? List.of() : List.copyOf(limits);
         // Sorted, so that equal nodes serialize to equal bytes.
         labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
@@ -93,7 +96,8 @@ public record Node(
                 MissingLabels.NONE,
                 List.of(),
                 NodeComponents.NONE,
-                false);
+                false,
+                NodeMarks.NONE);
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -143,39 +147,43 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
-        return copy(newState, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore);
+        return copy(newState, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return copy(state, newTasks, version, links, labels, missingLabels, limits, components, hasTaskStore);
+        return copy(state, newTasks, version, links, labels, missingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withVersion(@Nullable String newVersion) {
-        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components, hasTaskStore);
+        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withLinks(NodeLinks newLinks) {
-        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components, hasTaskStore);
+        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withLabels(Set<String> newLabels) {
-        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components, hasTaskStore);
+        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withMissingLabels(MissingLabels newMissingLabels) {
-        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components, hasTaskStore);
+        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components, hasTaskStore, marks);
     }
 
     public Node withLimits(List<TaskLimit> newLimits) {
-        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components, hasTaskStore);
+        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components, hasTaskStore, marks);
     }
 
     public Node withComponents(NodeComponents newComponents) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents, hasTaskStore);
+        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents, hasTaskStore, marks);
     }
 
     public Node withTaskStore(boolean present) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, components, present);
+        return copy(state, tasks, version, links, labels, missingLabels, limits, components, present, marks);
+    }
+
+    public Node withMarks(NodeMarks newMarks) {
+        return copy(state, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, newMarks);
     }
 
     private Node copy(
@@ -187,7 +195,8 @@ public record Node(
             MissingLabels newMissingLabels,
             List<TaskLimit> newLimits,
             NodeComponents newComponents,
-            boolean newHasTaskStore) {
+            boolean newHasTaskStore,
+            NodeMarks newMarks) {
         return new Node(
                 id,
                 incarnation,
@@ -205,7 +214,8 @@ public record Node(
                 newMissingLabels,
                 newLimits,
                 newComponents,
-                newHasTaskStore);
+                newHasTaskStore,
+                newMarks);
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Logger;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -19,6 +20,7 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
@@ -31,6 +33,7 @@ import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /** A test node in this process, on any store: a session, a membership and optionally an election. */
@@ -133,6 +136,16 @@ public class ElectionNode implements AutoCloseable {
 
     public MasterElection election() {
         return election;
+    }
+
+    /** Publishes a cause to hand over, or no marks for null. */
+    public void preferOtherNodes(@Nullable String reason) {
+        publish(new NodeMarks(false, reason, Map.of(), reason, false));
+    }
+
+    public void publish(NodeMarks marks) {
+        state.updateSelf(self -> self.withMarks(marks));
+        membership.publishSelf();
     }
 
     public Coordination.CoordinationStatus status() {

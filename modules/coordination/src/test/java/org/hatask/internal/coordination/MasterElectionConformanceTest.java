@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
@@ -366,21 +367,40 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n2 = start("n2");
         awaitCandidate(n2);
 
-        n1.election().preferOtherNodes("n1 is suspect");
+        n1.preferOtherNodes("n1 is suspect");
 
         awaitHeld(n2);
         assertThat(n1.events).containsExactly("gained 1", "lost 1: n1 is suspect");
         await().during(Duration.ofMillis(600)).until(n2::isMaster);
-        n1.election().preferOtherNodes(null);
+        n1.preferOtherNodes(null);
         awaitCandidate(n1);
         n2.election().resign("test", ElectionNode.SOON);
         awaitHeld(n1);
     }
 
     @Test
+    void aMasterYieldsOnlyToAFitNodeAndAClusterOfUnfitNodesHasAMaster() {
+        N n1 = startAsMaster("n1");
+        N n2 = start("n2");
+        awaitCandidate(n2);
+        n2.publish(new NodeMarks(true, null, Map.of(), null, false));
+        await().until(() ->
+                n1.state.view().members().stream().anyMatch(node -> node.marks().starting()));
+
+        n1.preferOtherNodes("n1 is broken");
+        await().during(Duration.ofMillis(500)).until(n1::isMaster);
+        N n3 = start("n3");
+
+        awaitHeld(n3);
+        assertThat(n2.events).isEmpty();
+        n3.close();
+        await().until(() -> n1.isMaster() || n2.isMaster());
+    }
+
+    @Test
     void aNodeThatPrefersOthersLeadsWhileNoOtherNodeCan() {
         N n1 = startAsMaster("n1");
-        n1.election().preferOtherNodes("n1 is suspect");
+        n1.preferOtherNodes("n1 is suspect");
         await().during(Duration.ofMillis(500)).until(n1::isMaster);
 
         N n2 = start("n2");
@@ -399,11 +419,11 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
         awaitInElection(n1);
 
-        n2.election().preferOtherNodes("n2 is suspect");
+        n2.preferOtherNodes("n2 is suspect");
 
         await().until(n1::isMaster);
         await().until(() -> n1.state.view().commands().appointment() == null);
-        n2.election().preferOtherNodes(null);
+        n2.preferOtherNodes(null);
         await().during(Duration.ofSeconds(1)).until(n1::isMaster);
         assertThat(n1.state.view().commands().actions())
                 .extracting(OperatorAction::result)
@@ -416,7 +436,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
         awaitInElection(n2);
-        n2.election().preferOtherNodes("n2 is suspect");
+        n2.preferOtherNodes("n2 is suspect");
 
         OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 

@@ -44,7 +44,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallObserver;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.execute.pool.KeyQueues;
-import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
 import org.jspecify.annotations.Nullable;
@@ -96,7 +96,7 @@ public final class Dispatcher implements AutoCloseable {
     private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
 
     /**
-     * @param healthGate tracks which nodes are healthy
+     * @param verdict decides which nodes are healthy
      * @param manualPromotion whether only an operator appoints the master, so that there are no elections
      * @param loads counts this node's attempts on other nodes
      * @param budget limits the number of retries
@@ -111,7 +111,7 @@ public final class Dispatcher implements AutoCloseable {
             TaskExecutor executor,
             LinkTransport transport,
             NodeChooser chooser,
-            NodeHealthGate healthGate,
+            Verdict verdict,
             boolean manualPromotion,
             NodeLoads loads,
             RetryBudget budget,
@@ -129,7 +129,7 @@ public final class Dispatcher implements AutoCloseable {
         this.observer = observer;
         this.idPrefix = cluster.view().self().incarnation() + "-";
         Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
-        this.explainer = new Explainer(chooser, healthGate, budget, System::nanoTime, Clock.systemUTC());
+        this.explainer = new Explainer(chooser, verdict, budget, System::nanoTime, Clock.systemUTC());
         cluster.addListener((before, after) -> {
             if (Stream.concat(before.members().stream(), after.members().stream())
                     .anyMatch(node -> node.state() == NodeState.DRAINING)) {
@@ -141,7 +141,7 @@ public final class Dispatcher implements AutoCloseable {
         this.environment = new Execution.Environment(
                 cluster::view,
                 chooser,
-                healthGate,
+                verdict,
                 manualPromotion ? MasterWaitPolicy.manual(hasTerminated) : MasterWaitPolicy.ELECTED,
                 stopped::isDone,
                 electionWait,

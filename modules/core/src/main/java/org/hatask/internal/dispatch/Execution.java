@@ -43,6 +43,7 @@ import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.Verdict;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +60,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Not sent or refused: the method did not run, so the same attempt goes to another node until its deadline.
  *   <li>Unknown because the connection broke: if the node is still a member, the node is queried for the outcome.
  *   <li>Failed or unknown: another attempt follows only if the task's {@code retry} allows one. Nodes that have not
- *       been tried come first.
+ *       been tried come first. A retry away from an excluded node is free, and a success on another node refunds the retry.
  *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt does not count towards {@code
  *       maxAttempts}.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
@@ -133,6 +134,9 @@ final class Execution {
     /** How many of the attempts do not count towards {@code maxAttempts}. */
     private int reruns;
 
+    /** Whether the current attempt is a retry that the budget has paid for. */
+    private boolean isPaidRetry;
+
     private int rounds;
     private @Nullable ClusterView lastRoundView;
 
@@ -190,7 +194,7 @@ final class Execution {
      *
      * @param view supplies the current view of the cluster
      * @param chooser chooses among the candidates
-     * @param healthGate tracks which nodes are healthy, and is notified of every attempt
+     * @param verdict decides which nodes are healthy, and is notified of every attempt
      * @param masterWaitPolicy decides whether a call should wait for a master
      * @param stopped whether this node has left the cluster and can no longer send or execute calls
      * @param electionWait how long a call waits for a node that can accept the call
@@ -204,7 +208,7 @@ final class Execution {
     record Environment(
             Supplier<ClusterView> view,
             NodeChooser chooser,
-            NodeHealthGate healthGate,
+            Verdict verdict,
             MasterWaitPolicy masterWaitPolicy,
             BooleanSupplier stopped,
             Duration electionWait,
@@ -213,7 +217,12 @@ final class Execution {
             Predicate<Node> isLeaving,
             LongSupplier nanoTime,
             RetryBudget budget,
-            KeyQueues keyQueues) {}
+            KeyQueues keyQueues) {
+
+        NodeHealthGate healthGate() {
+            return verdict.breakers();
+        }
+    }
 
     /**
      * @param callerContext the context that was captured from the caller's thread
@@ -341,12 +350,15 @@ final class Execution {
         if (!candidates.isEmpty() && capableNodes.isEmpty()) {
             return failUndispatched(noCapableNodeError(view, candidates));
         }
-        List<Node> availableNodes = withoutForcedOpen(withoutBusy(without(capableNodes, skippedNodes)));
+        List<Node> availableNodes = withoutForcedOpen(withoutBusy(without(suitable(capableNodes), skippedNodes)));
         if (!availableNodes.isEmpty()) {
             boolean inTime = attemptDeadline - now > 0;
             Step.SendAttempt next =
                     inTime ? selectNode(preferred(availableNodes), attemptFor(view), view.self()) : null;
             if (next != null) {
+                if (ask(next.node(), capableNodes) == Verdict.Answer.TRIAL) {
+                    environment.verdict().startTrial(next.node(), task);
+                }
                 return next;
             }
             if (lastObstacle == null) {
@@ -468,6 +480,44 @@ final class Execution {
                 Trace.NONE,
                 depth,
                 keys);
+    }
+
+    /** Removes the excluded nodes. After an exception, also removes the tried nodes if a promising node remains, even a slow or busy one. */
+    private List<Node> suitable(List<Node> nodes) {
+        List<Node> remaining = withoutExcluded(nodes);
+        return lastResult == CallResult.FAILED && hasPromisingNode(remaining)
+                ? without(remaining, attemptedNodes)
+                : remaining;
+    }
+
+    /** Returns whether the call has not tried one of the nodes, and the task has not just failed there. */
+    private boolean hasPromisingNode(List<Node> nodes) {
+        Verdict verdict = environment.verdict();
+        return alternatives(without(nodes, attemptedNodes))
+                .anyMatch(node -> verdict.isReachable(node) && !verdict.hasFailedLast(node, task));
+    }
+
+    /** Removes the nodes that the verdict excludes. Only a first attempt may be a trial. */
+    private List<Node> withoutExcluded(List<Node> nodes) {
+        return RoleRouter.filter(nodes, node -> switch (ask(node, nodes)) {
+            case RUN -> true;
+            case TRIAL -> attempts == 0;
+            case YIELD -> false;
+        });
+    }
+
+    private Verdict.Answer ask(Node node, List<Node> nodes) {
+        Verdict verdict = environment.verdict();
+        return nodes.size() > 1 && verdict.isMarked(node, task)
+                ? verdict.ask(node, task, alternatives(nodes))
+                : Verdict.Answer.RUN;
+    }
+
+    /** Returns the nodes that may still accept the attempt. They include busy nodes, for which the call can wait. */
+    private Stream<Node> alternatives(List<Node> nodes) {
+        return environment.healthGate().withoutForcedOpen(nodes).stream()
+                .filter(node ->
+                        !skippedNodes.contains(node.incarnation()) || busyUntil.containsKey(node.incarnation()));
     }
 
     /** Prefers healthy nodes, and among them the nodes that have not been tried. */
@@ -793,6 +843,7 @@ final class Execution {
         if (finishedAttempt != null) {
             currentAttempt = null;
             finishedAttempt.permit().complete(outcome, now);
+            environment.verdict().recordCall(node, task, outcome, now - finishedAttempt.sinceNanos());
             finishedAttempt.decision().recordOutcome(outcome);
             finishedAttempt.observed().finished(outcome, now - finishedAttempt.sinceNanos());
         }
@@ -828,6 +879,9 @@ final class Execution {
     /** Finishes the call. A method that has returned is never retried, even if its result cannot be delivered. */
     private void onSuccess(Node node, Outcome.Succeeded outcome) {
         attempts++;
+        if (isPaidRetry && !attemptedNodes.contains(node.incarnation())) {
+            environment.budget().refund();
+        }
         if (outcome.resultError() == null) {
             end(new Step.Return(outcome.value()), CallResult.SUCCEEDED, null);
         } else {
@@ -844,6 +898,9 @@ final class Execution {
 
     private void skipNode(Node node, String obstacle, boolean busy) {
         skippedNodes.add(node.incarnation());
+        if (!busy) {
+            busyUntil.remove(node.incarnation());
+        }
         lastObstacle = obstacle;
         allNodesOnlyBusy &= busy;
     }
@@ -857,12 +914,16 @@ final class Execution {
             end(new Step.Throw(error), result, error);
             return;
         }
-        if (withPause) {
-            if (!environment.budget().tryAcquire()) {
+        List<Node> nodes = isPinned()
+                ? List.of(node)
+                : RoleRouter.compatible(candidates(environment.view().get()), task);
+        isPaidRetry = ask(node, nodes) == Verdict.Answer.RUN;
+        if (isPaidRetry && withPause) {
+            if (!environment.budget().tryAcquire(hasPromisingNode(withoutExcluded(nodes)))) {
                 failForExhaustedBudget(error);
                 return;
             }
-        } else {
+        } else if (isPaidRetry) {
             // All attempts on a lost node need a retry at the same moment, so they wait for the budget instead of
             // failing.
             pause = environment

@@ -17,14 +17,14 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Shows an operator which nodes could receive a call of a task now, and why the others could not. Builds the {@link
  * Explanation} with the same rules as {@link Execution}, but without choosing a node. Thread-safe.
  */
-record Explainer(
-        NodeChooser chooser, NodeHealthGate healthGate, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
+record Explainer(NodeChooser chooser, Verdict verdict, RetryBudget budget, LongSupplier nanoTime, Clock clock) {
 
     Explanation explain(ClusterView view, TaskDefinition task, @Nullable String key, DecisionLog log) {
         Map<String, String> excluded = new HashMap<>();
@@ -64,19 +64,27 @@ record Explainer(
         if (task.role() == Role.ALL) {
             return eligibleNodes;
         }
-        List<Node> allowedNodes = healthGate.withoutForcedOpen(eligibleNodes);
+        NodeHealthGate healthGate = verdict.breakers();
+        List<Node> usableNodes = healthGate.withoutForcedOpen(eligibleNodes);
+        List<Node> allowedNodes = RoleRouter.filter(
+                usableNodes, node -> verdict.ask(node, task, usableNodes.stream()) == Verdict.Answer.RUN);
         List<Node> healthyNodes = healthGate.availableNodes(allowedNodes);
         List<Node> chosenFrom = healthyNodes.isEmpty() && !allowedNodes.isEmpty()
                 ? healthGate.fallbackNodes(allowedNodes)
                 : healthyNodes;
         eligibleNodes.stream()
                 .filter(node -> !chosenFrom.contains(node))
-                .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node)));
+                .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node, task)));
         return chosenFrom;
     }
 
-    private String describeUnhealthy(Node node) {
-        NodeCondition condition = healthGate.condition(node);
+    private String describeUnhealthy(Node node, TaskDefinition task) {
+        String failure = verdict.failure(node, task);
+        String mark = failure == null ? verdict.unfitness(node) : "the task " + failure;
+        if (mark != null) {
+            return "the node is excluded: " + mark;
+        }
+        NodeCondition condition = verdict.breakers().condition(node);
         return "the node is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }
 

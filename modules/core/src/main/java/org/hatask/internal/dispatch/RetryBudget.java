@@ -22,6 +22,9 @@ public final class RetryBudget {
     private static final long WARNING_PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
     private static final double DECAY_SECONDS = 10;
 
+    /** The limit of the loans, in seconds of the minimum rate. */
+    private static final double LOAN_SECONDS = 30;
+
     private final double share;
     private final double perSecond;
     private final LongSupplier nanoTime;
@@ -32,6 +35,7 @@ public final class RetryBudget {
     private long countedNanos;
     private double earnedByCalls;
     private double earnedByTime;
+    private double loans;
 
     /**
      * @param share the retries allowed per call, such as 0.2 for 20 %
@@ -50,9 +54,31 @@ public final class RetryBudget {
         calls.increment();
     }
 
-    /** Takes the credit for one retry. Returns false and counts a denial if there is not enough credit. */
-    boolean tryAcquire() {
-        return !reserve(Duration.ZERO).isNegative();
+    /**
+     * Takes the credit for one retry. Returns false and counts a denial if there is not enough credit.
+     *
+     * @param expectsRefund whether the retry goes to a node on which the task works. Such a retry may take a loan, because many
+     *     calls can fail on a bad node before the first refund arrives. Refunds and unused credit from time repay the loans
+     */
+    boolean tryAcquire(boolean expectsRefund) {
+        boolean allowed = !reserveNow(Duration.ZERO).isNegative() || (expectsRefund && tryLoan());
+        if (!allowed) {
+            deny();
+        }
+        return allowed;
+    }
+
+    private synchronized boolean tryLoan() {
+        boolean granted = loans + 1 <= LOAN_SECONDS * perSecond;
+        loans += granted ? 1 : 0;
+        return granted;
+    }
+
+    /** Returns the credit of a retry that has succeeded on another node. */
+    synchronized void refund() {
+        double repaid = Math.min(1, loans);
+        loans -= repaid;
+        earnedByCalls += 1 - repaid;
     }
 
     /**
@@ -105,6 +131,8 @@ public final class RetryBudget {
         // The average decay of credit that was earned evenly since the last update. The limit avoids dividing by 0.
         double newCreditFraction = decay < 1e-6 ? 1 : (1 - remainingFraction) / decay;
         earnedByCalls = earnedByCalls * remainingFraction + share * (totalCalls - countedCalls) * newCreditFraction;
+        double unused = Math.max(0, earnedByTime + perSecond * seconds - perSecond);
+        loans = Math.max(0, loans - unused);
         earnedByTime = Math.min(perSecond, earnedByTime + perSecond * seconds);
         countedCalls = totalCalls;
         countedNanos = now;

@@ -4,7 +4,6 @@ import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import org.hatask.RemoteTaskException;
 import org.hatask.SnoozeException;
 import org.hatask.internal.definition.RetrySettings;
@@ -13,13 +12,6 @@ import org.hatask.internal.text.Durations;
 
 /** Decides whether a failed attempt is retried, and after which pause. Immutable. */
 public final class RetryPolicy {
-
-    /** The exceptions that another attempt with the same user and the same arguments would throw again. */
-    private static final Set<String> REJECTIONS = Set.of(
-            "jakarta.validation.ConstraintViolationException",
-            "org.springframework.security.access.AccessDeniedException",
-            "org.springframework.security.authentication.AuthenticationCredentialsNotFoundException",
-            "org.springframework.validation.method.MethodValidationException");
 
     /** With the default pauses, these attempts span two minutes, which is longer than a usual failover. */
     private static final int ATTEMPTS_IN_DATABASE_OUTAGE = 8;
@@ -83,14 +75,9 @@ public final class RetryPolicy {
 
     /** Returns whether authorization or validation has rejected the call, unless {@code retryFor} names that exception. */
     private boolean isRejection(Outcome.Failed failed) {
-        List<String> types = failed.typeNames();
-        for (int i = 0; i < types.size(); i++) {
-            if (REJECTIONS.contains(types.get(i))) {
-                List<String> exactTypes = types.subList(0, i + 1);
-                return settings.retryFor().stream().map(Class::getName).noneMatch(exactTypes::contains);
-            }
-        }
-        return false;
+        List<String> types = failed.rejectionTypes();
+        return !types.isEmpty()
+                && settings.retryFor().stream().map(Class::getName).noneMatch(types::contains);
     }
 
     /**

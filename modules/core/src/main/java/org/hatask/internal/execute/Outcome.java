@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
@@ -70,6 +71,13 @@ public sealed interface Outcome {
      */
     record Failed(Throwable error, List<String> typeNames) implements Outcome {
 
+        /** The exceptions that another attempt with the same user and the same arguments would throw again. */
+        private static final Set<String> REJECTIONS = Set.of(
+                "jakarta.validation.ConstraintViolationException",
+                "org.springframework.security.access.AccessDeniedException",
+                "org.springframework.security.authentication.AuthenticationCredentialsNotFoundException",
+                "org.springframework.validation.method.MethodValidationException");
+
         public Failed {
             typeNames = List.copyOf(typeNames);
         }
@@ -81,6 +89,16 @@ public sealed interface Outcome {
                 names.add(type.getName());
             }
             return new Failed(error, names);
+        }
+
+        /** Returns the type names up to the one that shows a rejection by authorization or validation; empty for other failures. */
+        public List<String> rejectionTypes() {
+            for (int i = 0; i < typeNames.size(); i++) {
+                if (REJECTIONS.contains(typeNames.get(i))) {
+                    return typeNames.subList(0, i + 1);
+                }
+            }
+            return List.of();
         }
 
         /** Returns a snooze if the exception or one of its causes requests one, and otherwise this failure. */

@@ -18,8 +18,7 @@ public enum Refusal {
     BAD_ARGUMENTS,
     /** The deadline passed before the attempt could start. */
     TOO_LATE,
-    /** A task is stuck on the node, so the node accepts no attempts until that task has finished. */
-    SUSPECT,
+
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 

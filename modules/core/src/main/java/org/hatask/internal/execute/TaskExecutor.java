@@ -92,7 +92,12 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private volatile boolean closed;
-    private volatile @Nullable String suspectReason;
+    private volatile RunListener runListener = (task, outcome, tookNanos) -> {};
+
+    /** Receives the outcome of each attempt whose method was called, before the caller does. Must not block. */
+    public interface RunListener {
+        void finished(TaskDefinition task, Outcome outcome, long tookNanos);
+    }
 
     /** Wraps the call of a task's method. */
     public interface Decorator {
@@ -387,6 +392,7 @@ public final class TaskExecutor implements AutoCloseable {
                     .computeIfAbsent(runningAttempt.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
         }
+        runListener.finished(runningAttempt.details().task(), outcome, tookNanos);
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);
     }
@@ -416,11 +422,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (drainRefusal != null) {
             return drainRefusal;
         }
-        String suspected = suspectReason;
-        if (suspected != null && !isForAll) {
-            return new Outcome.Refused(
-                    Refusal.SUSPECT, "node " + node.id() + " is suspect and refuses tasks: " + suspected);
-        }
+
         if (runningAttempt.isOverdue(now)) {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
@@ -567,13 +569,8 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
 
-    /**
-     * Refuses all new and queued attempts from now on, because a task is stuck on this node.
-     *
-     * @param reason a clause for messages, or null to accept attempts again
-     */
-    public void setSuspect(@Nullable String reason) {
-        suspectReason = reason;
+    public void reportRunsTo(RunListener listener) {
+        runListener = listener;
     }
 
     /** Returns whether the method of this attempt is inside {@link System#exit}. */

@@ -17,12 +17,13 @@ public final class HealthTimer implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, EngineThreads.numbered("ha-health-"));
 
-    /** Starts the timer. Each tick checks this node for stuck tasks, and then evaluates the health of all nodes. */
-    public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health) {
+    /** Starts the timer. Each tick checks this node for stuck tasks, evaluates all nodes, and publishes this node's marks. */
+    public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health, Runnable publishMarks) {
         Runnable tick = () -> {
             try {
                 stuckTasks.tick();
                 health.tick();
+                publishMarks.run();
             } catch (RuntimeException | Error e) {
                 log.error("Failed to evaluate the health of the nodes; retrying at the next tick", e);
             }

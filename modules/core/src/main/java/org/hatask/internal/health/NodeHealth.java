@@ -18,7 +18,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
@@ -423,16 +422,5 @@ public final class NodeHealth implements NodeHealthGate {
     /** Returns whether an overdue task is attributed to the given node, and not to the task itself or another node. */
     public synchronized boolean isNodeResponsible(String task, String nodeId) {
         return attribution.isNodeResponsible(task, nodeId);
-    }
-
-    /** Returns whether other nodes can take over the work of this node, including the tasks that require labels. */
-    public boolean hasHealthyOthers() {
-        ClusterView now = view.get();
-        Set<Status> unhealthy = Set.of(Status.UNREACHABLE, Status.SUSPECT, Status.SICK);
-        List<Node> others = now.members().stream()
-                .filter(node -> !node.isSameProcessAs(now.self()) && node.canReceiveTasks())
-                .filter(node -> !unhealthy.contains(condition(node).status()))
-                .toList();
-        return !others.isEmpty() && !MissingLabels.isIrreplaceable(now.self(), others, MissingLabels::tasks);
     }
 }

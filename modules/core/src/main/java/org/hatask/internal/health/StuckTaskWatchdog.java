@@ -4,28 +4,21 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiPredicate;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskExecutor.Overrun;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Detects task executions (attempts) on this node that keep running although they were interrupted at their timeout.
  * Five seconds after the timeout, such an attempt is <em>overdue</em> and is reported in heartbeats. Ten seconds after
  * the timeout, the attempt is <em>stuck</em>. Unless {@link OverdueTaskAttribution} attributes the problem to the task,
- * this node is then <em>suspect</em>: the node refuses new work and gives up its mastership until the attempt has
- * finished. A node that no other node can replace continues to work.
+ * this node is then <em>suspect</em>: the {@link Verdict} treats the node as unfit until the attempt has finished.
  *
  * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
  */
 public final class StuckTaskWatchdog {
-
-    private static final Logger log = LoggerFactory.getLogger(StuckTaskWatchdog.class);
 
     private static final Duration OVERDUE_AFTER = Duration.ofSeconds(5);
     private static final Duration STUCK_AFTER = Duration.ofSeconds(10);
@@ -33,10 +26,7 @@ public final class StuckTaskWatchdog {
     private final TaskExecutor executor;
     private final Supplier<String> nodeId;
     private final BiPredicate<String, String> nodeResponsible;
-    private final BooleanSupplier replaceable;
-    private final Consumer<@Nullable String> yieldMastership;
 
-    private boolean yieldingMastership;
     private volatile WatchdogStatus state = WatchdogStatus.HEALTHY;
 
     /**
@@ -60,21 +50,12 @@ public final class StuckTaskWatchdog {
      *
      * @param nodeId returns the id of this node
      * @param nodeResponsible tests, for a task name and a node id, whether the node is responsible for the task being overdue
-     * @param replaceable tests whether other nodes can do the work of this node
-     * @param yieldMastership called with a cause to leave the mastership to another node, and with null to become a candidate again;
-     *     must not block
      */
     public StuckTaskWatchdog(
-            TaskExecutor executor,
-            Supplier<String> nodeId,
-            BiPredicate<String, String> nodeResponsible,
-            BooleanSupplier replaceable,
-            Consumer<@Nullable String> yieldMastership) {
+            TaskExecutor executor, Supplier<String> nodeId, BiPredicate<String, String> nodeResponsible) {
         this.executor = executor;
         this.nodeId = nodeId;
         this.nodeResponsible = nodeResponsible;
-        this.replaceable = replaceable;
-        this.yieldMastership = yieldMastership;
     }
 
     /** Returns the result of the last check. */
@@ -116,41 +97,5 @@ public final class StuckTaskWatchdog {
             suspect = before.suspect();
         }
         state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(suspect, overdue, stuck);
-        applySuspicion(before.suspect(), suspect);
-    }
-
-    private void applySuspicion(@Nullable String before, @Nullable String suspect) {
-        if (suspect == null) {
-            executor.setSuspect(null);
-            stopYielding();
-            if (before != null) {
-                log.info("Node {} accepts tasks again, because its stuck tasks have finished", nodeId.get());
-            }
-            return;
-        }
-        boolean refusesTasks = replaceable.getAsBoolean();
-        executor.setSuspect(refusesTasks ? suspect : null);
-        if (before == null) {
-            log.info(
-                    "Node {} is suspect and {}: {}"
-                            + ". The suspicion ends when the stuck tasks finish; restart the node if they never do",
-                    nodeId.get(),
-                    refusesTasks ? "accepts no tasks" : "still accepts tasks, because no other node can replace it",
-                    suspect);
-        }
-        if (!refusesTasks) {
-            // Stay a candidate. If all nodes were suspect and all yielded, the cluster would have no master.
-            stopYielding();
-        } else if (!yieldingMastership) {
-            yieldingMastership = true;
-            yieldMastership.accept("node " + nodeId.get() + " is suspect: " + suspect);
-        }
-    }
-
-    private void stopYielding() {
-        if (yieldingMastership) {
-            yieldingMastership = false;
-            yieldMastership.accept(null);
-        }
     }
 }

@@ -32,6 +32,7 @@ import org.hatask.internal.health.HealthTimer;
 import org.hatask.internal.health.NodeBreakers;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.StuckTaskWatchdog;
+import org.hatask.internal.health.Verdict;
 import org.hatask.internal.intercept.CallerCheck;
 import org.hatask.internal.intercept.DurableCalls;
 import org.hatask.internal.intercept.HaTaskInterceptor;
@@ -82,6 +83,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final TaskExecutor executor;
     private final NodeHealth health;
     private final StuckTaskWatchdog watchdog;
+    private final Verdict verdict;
+    private final MarkPublisher marks;
     private final @Nullable MemoryPort memoryPort;
     private final LinkTransport transport;
     private final Reachability reachability;
@@ -122,12 +125,10 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
         // The executor starts a thread, so the steps that the application can make fail come first.
         executor = newExecutor(observer, tests);
-        watchdog = new StuckTaskWatchdog(
-                executor,
-                () -> self().id(),
-                health::isNodeResponsible,
-                this::isReplaceable,
-                cluster.election()::preferOtherNodes);
+        watchdog = new StuckTaskWatchdog(executor, () -> self().id(), health::isNodeResponsible);
+        verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
+        executor.reportRunsTo(verdict::recordRun);
+        marks = new MarkPublisher(this, verdict, context);
         memoryPort = network == null ? null : new MemoryPort(network);
         transport = newTransport(tls);
         reachability = new Reachability(
@@ -143,7 +144,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 executor,
                 transport,
                 chooser,
-                health,
+                verdict,
                 settings.manualElection(),
                 loads,
                 retryBudget,
@@ -156,10 +157,11 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         transport.addReportListener(loads);
         cluster.state().addListener((before, after) -> {
             loads.retainOnly(after.members());
+            verdict.forgetDepartedNodes();
             transport.setMembers(after.members());
         });
         deadline.failCallsWith(dispatcher, executor, transport);
-        healthTimer = new HealthTimer(watchdog, health);
+        healthTimer = new HealthTimer(watchdog, health, marks::tick);
     }
 
     private Node self() {
@@ -205,13 +207,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 new HealthReports(cluster.eventThread, cluster.state(), cluster.events()),
                 System::nanoTime,
                 Clock.systemUTC());
-    }
-
-    /** Returns whether another node can replace this one. With manual election, no other node replaces the master. */
-    private boolean isReplaceable() {
-        return health.hasHealthyOthers()
-                && !(settings.manualElection()
-                        && cluster.election().mastership().isHeld());
     }
 
     private LinkTransport newTransport(LinkTls tls) {
@@ -331,6 +326,14 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return health;
     }
 
+    public Verdict verdict() {
+        return verdict;
+    }
+
+    public MarkPublisher marks() {
+        return marks;
+    }
+
     public StuckTaskWatchdog watchdog() {
         return watchdog;
     }
@@ -363,6 +366,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     public void close() {
         dispatcher.close();
         healthTimer.close();
+        marks.close();
         deadline.close(transport, "the links");
         if (memoryPort != null) {
             memoryPort.close();

@@ -129,6 +129,7 @@ public final class NodeLifecycle
     public void start() {
         Node node = engine.describeSelf().withTaskStore(durable.get().hasStore());
         cluster.setSelf(node);
+        engine.marks().start();
         log.info("Node {} (incarnation {}) joins cluster '{}'", node, node.incarnation(), parts.name());
         parts.store().admit();
         parts.membership().start();

@@ -29,7 +29,9 @@ final class RoleReadiness implements ClusterListener {
     /** Publishes the changes, and may be blocked by the application's listeners. */
     private final ThreadPoolExecutor publisher = EngineThreads.newSerialExecutor("ha-readiness-");
 
-    private boolean started;
+    /** Whether the application itself accepts traffic. Cleared without the monitor, which a blocked listener may hold. */
+    private volatile boolean applicationIsReady;
+
     private boolean stopping;
     private boolean publishedReady = true;
 
@@ -60,13 +62,15 @@ final class RoleReadiness implements ClusterListener {
             public void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
                 if (event.getSource() != RoleReadiness.this && event.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
                     applicationStarted();
+                } else if (event.getSource() != RoleReadiness.this) {
+                    applicationIsReady = false;
                 }
             }
         });
     }
 
     private synchronized void applicationStarted() {
-        started = true;
+        applicationIsReady = true;
         publishedReady = true;
         publishIfChanged();
     }
@@ -91,7 +95,7 @@ final class RoleReadiness implements ClusterListener {
                 && !cluster.isRejected()
                 && view.self().state() != NodeState.DRAINED
                 && roleAcceptsTraffic.getAsBoolean();
-        if (started && !stopping && shouldBeReady != publishedReady) {
+        if (applicationIsReady && !stopping && shouldBeReady != publishedReady) {
             publishedReady = shouldBeReady;
             AvailabilityChangeEvent.publish(
                     context, this, shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);

@@ -39,6 +39,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -106,7 +107,7 @@ class DispatcherTest {
                 executor,
                 transport,
                 (task, key, candidates) -> Optional.of(candidates.get(0)),
-                fitness,
+                new Verdict(cluster::view, fitness, System::nanoTime),
                 false,
                 new NodeLoads(() -> self, executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),

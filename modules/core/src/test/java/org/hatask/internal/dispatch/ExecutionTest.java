@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.NoMasterException;
@@ -28,6 +29,7 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -38,6 +40,7 @@ import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.KeyQueues;
+import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -100,6 +103,7 @@ class ExecutionTest {
     private final FakeHealthGate fitness = new FakeHealthGate();
     private ClusterView view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1, n2, n3);
     private long nanos = 1_000_000;
+    private final Verdict verdict = new Verdict(() -> view, fitness, () -> nanos);
     private final DecisionLog decisions = new DecisionLog();
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     private final RecordingObserver recorder = new RecordingObserver();
@@ -153,7 +157,7 @@ class ExecutionTest {
                         () -> view,
                         (which, key, candidates) ->
                                 strategyWantsNone ? Optional.empty() : Optional.of(candidates.get(0)),
-                        fitness,
+                        verdict,
                         MasterWaitPolicy.ELECTED,
                         () -> stopped,
                         ELECTION_WAIT,
@@ -261,6 +265,9 @@ class ExecutionTest {
         for (Step step = execution.next(); !(step instanceof Step.Throw); step = execution.next()) {
             if (step instanceof Step.SendAttempt next) {
                 nodes.add(next.node().id());
+                if (next.node().equals(n1)) {
+                    verdict.recordRun(next.attempt().task(), outcome, 0); // As the executor does.
+                }
                 execution.onOutcome(next.node(), outcome);
             } else {
                 pass(step);
@@ -268,6 +275,40 @@ class ExecutionTest {
             assertThat(nodes).hasSizeLessThan(10_000);
         }
         return nodes;
+    }
+
+    @Test
+    void aBurstOnABadNodeIsRetriedBeyondTheBudget() {
+        budget = new RetryBudget(0, 1, () -> nanos);
+        List<Execution> calls =
+                Stream.generate(() -> execution("retried")).limit(100).toList();
+        calls.forEach(call -> assertThat(tried(call.next()).node()).isEqualTo(n1));
+
+        for (Execution call : calls) {
+            Outcome failed = Outcome.Failed.of(new IOException());
+            verdict.recordRun(Tasks.of(Desk.class, "retried"), failed, 0);
+            call.onOutcome(n1, failed);
+        }
+        pass(calls.get(0).next());
+        calls.forEach(call -> call.onOutcome(tried(call.next()).node(), new Outcome.Succeeded("x")));
+
+        assertThat(budget.denied()).isZero();
+        assertThat(budget.available()).as("only the paid retries are refunded").isBetween(1.0, 1.2);
+    }
+
+    @Test
+    void aCallWaitsForABusyNodeButUsesAnUnfitNodeAsTheLastResort() {
+        Node unfit = n2.withMarks(new NodeMarks(false, "it is broken", Map.of(), null, false));
+        view = view(null, unfit, n3);
+        Execution execution = execution("any");
+
+        execution.onOutcome(
+                tried(execution.next()).node(), new Outcome.Refused(Refusal.BUSY, "busy", Duration.ofMillis(5)));
+        pass(execution.next());
+        assertThat(tried(execution.next()).node()).isEqualTo(n3);
+        execution.onOutcome(n3, NOT_SENT);
+
+        assertThat(tried(execution.next()).node()).isEqualTo(unfit);
     }
 
     @Test
@@ -986,7 +1027,9 @@ class ExecutionTest {
                 "FIGURE retry budget: %d calls with maxAttempts = 9 in %.0f s, all failing: %d attempts (without a budget"
                         + " %d), %d calls ended for want of it%n",
                 calls, seconds, attempts, 9 * calls, budget.denied());
-        assertThat((double) attempts).isBetween(calls * 1.19, calls * 1.2 + 3 * (seconds + 1));
+        int freeUntilAllNodesAreMarked = 20;
+        assertThat((double) attempts)
+                .isBetween(calls * 1.19, calls * 1.2 + 3 * (seconds + 1) + freeUntilAllNodesAreMarked);
         assertThat(explained).isEqualTo((int) budget.denied()).isPositive();
     }
 

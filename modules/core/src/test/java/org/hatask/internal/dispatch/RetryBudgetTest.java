@@ -16,7 +16,7 @@ class RetryBudgetTest {
 
     private static int takeAll(RetryBudget budget) {
         int taken = 0;
-        while (budget.tryAcquire()) {
+        while (budget.tryAcquire(false)) {
             taken++;
         }
         return taken;
@@ -44,12 +44,12 @@ class RetryBudgetTest {
         RetryBudget budget = budget(0.5, 1);
         assertThat(takeAll(budget)).isOne();
         budget.recordCall();
-        assertThat(budget.tryAcquire()).isFalse();
+        assertThat(budget.tryAcquire(false)).isFalse();
 
         // The remaining half credit has decayed slightly.
         pass(Duration.ofMillis(550));
 
-        assertThat(budget.tryAcquire()).isTrue();
+        assertThat(budget.tryAcquire(false)).isTrue();
     }
 
     @Test
@@ -89,12 +89,12 @@ class RetryBudgetTest {
         }
 
         assertThat(budget.reserve(Duration.ofSeconds(5))).isNegative();
-        assertThat(budget.tryAcquire()).isFalse();
+        assertThat(budget.tryAcquire(false)).isFalse();
         assertThat(budget.denied()).isEqualTo(2);
         pass(Duration.ofSeconds(5));
-        assertThat(budget.tryAcquire()).isFalse();
+        assertThat(budget.tryAcquire(false)).isFalse();
         pass(Duration.ofMillis(510));
-        assertThat(budget.tryAcquire()).isTrue();
+        assertThat(budget.tryAcquire(false)).isTrue();
     }
 
     @Test
@@ -103,7 +103,7 @@ class RetryBudgetTest {
         budget.recordCall();
         pass(Duration.ofSeconds(10));
 
-        assertThat(budget.tryAcquire()).isFalse();
+        assertThat(budget.tryAcquire(false)).isFalse();
         assertThat(budget.reserve(Duration.ofHours(1))).isNegative();
     }
 }

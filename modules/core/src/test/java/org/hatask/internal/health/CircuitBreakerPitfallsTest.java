@@ -140,7 +140,7 @@ class CircuitBreakerPitfallsTest {
                 new Outcome.NotSent("no connection"),
                 new Outcome.Refused(Refusal.BUSY, "busy"),
                 new Outcome.Refused(Refusal.DRAINING, "draining"),
-                new Outcome.Refused(Refusal.SUSPECT, "suspect"),
+                new Outcome.Refused(Refusal.TOO_LATE, "too late"),
                 new Outcome.Cancelled());
     }
 

@@ -5,8 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,7 +16,6 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
@@ -67,11 +64,10 @@ class StuckTaskWatchdogTest {
     private final SampleTasks desk = new SampleTasks();
     private final AtomicLong nanos = new AtomicLong(-7);
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
-    private final List<String> givenUp = new ArrayList<>();
+
     private final TaskExecutor executor;
     private final StuckTaskWatchdog watchdog;
     private boolean blamed = true;
-    private boolean othersAreHealthy = true;
 
     StuckTaskWatchdogTest() {
         beans.addBean("bean", desk);
@@ -86,8 +82,7 @@ class StuckTaskWatchdogTest {
                 CallerContext.NONE,
                 ArgumentChanges.IGNORED,
                 () -> false);
-        watchdog = new StuckTaskWatchdog(
-                executor, () -> "n1", (task, node) -> blamed, () -> othersAreHealthy, givenUp::add);
+        watchdog = new StuckTaskWatchdog(executor, () -> "n1", (task, node) -> blamed);
     }
 
     @AfterEach
@@ -116,10 +111,6 @@ class StuckTaskWatchdogTest {
         watchdog.tick();
     }
 
-    private static Refusal refusal(CompletableFuture<Outcome> outcome) {
-        return ((Outcome.Refused) outcome.join()).refusal();
-    }
-
     @Test
     void aTaskThatIgnoresItsTimeoutIsOverdueAfterFiveSecondsAndItsNodeSuspectAfterTen() {
         begin("stubborn");
@@ -142,20 +133,21 @@ class StuckTaskWatchdogTest {
                 .as("10:10")
                 .contains("bean.stubborn")
                 .contains("stubborn-1");
-        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
-        assertThat(givenUp).singleElement().satisfies(cause -> assertThat(cause).contains("n1 is suspect"));
+        assertThat(submit("quick"))
+                .as("the last resort still works")
+                .succeedsWithin(PATIENCE)
+                .isInstanceOf(Outcome.Succeeded.class);
 
         passSeconds(60);
         assertThat(desk.interrupts).as("the task is interrupted once").hasValue(1);
-        assertThat(givenUp).hasSize(1);
     }
 
     @Test
-    void theNodeTakesWorkAgainWhenTheTaskHasEnded() {
+    void theSuspicionEndsWithTheTask() {
         CompletableFuture<Outcome> outcome = begin("stubborn");
         passSeconds(600);
         passSeconds(10);
-        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
+        assertThat(watchdog.state().suspect()).isNotNull();
 
         desk.leave.countDown();
         assertThat(outcome).succeedsWithin(PATIENCE);
@@ -216,37 +208,5 @@ class StuckTaskWatchdogTest {
         assertThat(watchdog.state().suspect()).isNull();
         assertThat(watchdog.state().overdue()).hasSize(1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
-        assertThat(givenUp).isEmpty();
-    }
-
-    @Test
-    void anIrreplaceableNodeKeepsWorkingUntilAReplacementExists() {
-        othersAreHealthy = false;
-        begin("stubborn");
-        passSeconds(600);
-        passSeconds(10);
-        assertThat(watchdog.state().suspect()).isNotNull();
-        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
-        assertThat(givenUp).isEmpty();
-
-        othersAreHealthy = true;
-        passSeconds(1);
-
-        assertThat(refusal(submit("quick"))).isEqualTo(Refusal.SUSPECT);
-        assertThat(givenUp).hasSize(1);
-    }
-
-    @Test
-    void aWithdrawnNodeReturnsWhenNoReplacementIsLeft() {
-        begin("stubborn");
-        passSeconds(600);
-        passSeconds(10);
-        assertThat(givenUp).hasSize(1).doesNotContainNull();
-
-        othersAreHealthy = false;
-        passSeconds(1);
-
-        assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
-        assertThat(givenUp).hasSize(2).last().isNull();
     }
 }

@@ -130,9 +130,6 @@ class MasterRoleTest {
         }
 
         @Override
-        public void preferOtherNodes(String why) {}
-
-        @Override
         public void reportMasterDead(Master master) {}
 
         @Override

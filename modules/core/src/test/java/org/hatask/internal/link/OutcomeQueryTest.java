@@ -27,6 +27,7 @@ import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.ValueCopier;
+import org.hatask.internal.health.Verdict;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -68,7 +69,7 @@ class OutcomeQueryTest {
                 a.tasks.executor,
                 a.transport,
                 (task, key, candidates) -> Optional.of(candidates.get(0)),
-                new FakeHealthGate(),
+                new Verdict(state::view, new FakeHealthGate(), System::nanoTime),
                 false,
                 new NodeLoads(a::node, a.tasks.executor::inFlight, Duration.ofSeconds(1), System::nanoTime),
                 new RetryBudget(1, 1000, System::nanoTime),

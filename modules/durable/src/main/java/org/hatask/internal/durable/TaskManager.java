@@ -23,6 +23,7 @@ import org.hatask.internal.durable.admin.BacklogMonitor;
 import org.hatask.internal.durable.admin.BulkChange;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.FailureCache;
+import org.hatask.internal.durable.admin.LongRunDetector;
 import org.hatask.internal.durable.admin.RequestQueue;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.admin.TaskFilter;
@@ -525,15 +526,17 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         return BacklogMonitor.dueCounts(store().waiting());
     }
 
-    /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed. */
+    /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed or takes long. */
     public @Nullable DurableStatus status() {
         List<TaskFailures> failed = failures();
+        List<LongRunDetector.LongRun> longRuns =
+                coordinated.map(CoordinatedScheduler::longRuns).orElse(List.of());
         return runtime.map(current -> current.status(failed, haltedKeys()))
                 .orElse(
-                        failed.isEmpty()
+                        failed.isEmpty() && longRuns.isEmpty()
                                 ? null
                                 : new DurableStatus(
-                                        null, null, Map.of(), List.of(), List.of(), failed, List.of(), List.of(), 0, 0,
+                                        null, null, Map.of(), List.of(), longRuns, failed, List.of(), List.of(), 0, 0,
                                         null));
     }
 

@@ -1,12 +1,18 @@
 package org.hatask.internal.boot3;
 
+import java.util.HashMap;
+import java.util.Map;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.node.EmbeddedServer;
+import org.hatask.internal.node.ReadinessGroup;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.autoconfigure.health.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.actuate.health.AbstractHealthIndicator;
+import org.springframework.boot.actuate.health.CompositeHealth;
 import org.springframework.boot.actuate.health.Health;
+import org.springframework.boot.actuate.health.HealthEndpoint;
 import org.springframework.boot.actuate.health.Status;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -38,6 +44,22 @@ public class HaBoot3AutoConfiguration {
     @ConditionalOnClass(ConditionalOnEnabledHealthIndicator.class)
     @ConditionalOnBean(HaHealth.class)
     static class HealthConfiguration {
+
+        @Bean
+        ReadinessGroup haReadinessGroup(ObjectProvider<HealthEndpoint> endpoints) {
+            return () -> {
+                Map<String, String> statuses = new HashMap<>();
+                HealthEndpoint endpoint = endpoints.getIfUnique();
+                if (endpoint != null
+                        && endpoint.healthForPath("readiness") instanceof CompositeHealth group
+                        && group.getComponents() != null) {
+                    group.getComponents()
+                            .forEach((name, health) ->
+                                    statuses.put(name, health.getStatus().getCode()));
+                }
+                return statuses;
+            };
+        }
 
         @Bean
         @ConditionalOnEnabledHealthIndicator("ha")

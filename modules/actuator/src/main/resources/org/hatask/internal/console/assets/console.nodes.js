@@ -89,7 +89,7 @@ function departedRow(node, now, columns, ...cells) {
 
 function condition(node) {
   const { status } = node.health;
-  const kind = status === 'UP' ? 'ok' : status === 'UNREACHABLE' || status === 'SICK' ? 'bad' : 'warn';
+  const kind = status === 'UP' ? 'ok' : ['UNREACHABLE', 'SICK', 'UNFIT', 'FAILING'].includes(status) ? 'bad' : 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),
     (node.state === 'UP' || status !== 'UP') && badge(kind, status),

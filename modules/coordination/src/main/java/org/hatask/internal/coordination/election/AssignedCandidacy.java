@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The election strategy in which only operators choose the master. Only the node that an operator has promoted, the appointed node, may
  * become master, also after a restart. If there has never been an appointment, the first node that may be master appoints itself. This
- * strategy ignores {@link #preferOtherNodes}, because no other node would take over.
+ * strategy ignores the node's marks, because no other node would take over.
  */
 final class AssignedCandidacy implements Candidacy {
 

@@ -5,7 +5,6 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.LeaseRenewer;
 import org.hatask.internal.coordination.store.StoreWrite;
-import org.jspecify.annotations.Nullable;
 
 /**
  * An election strategy, which decides whether this node may become master. The {@link MastershipHolder} acts on the decision. A candidate
@@ -71,9 +70,6 @@ interface Candidacy {
 
     /** Retries failed requests. Called on every tick of the {@link LeaseRenewer} while this node waits or leads. */
     void check();
-
-    /** Leaves the mastership to any other node that can lead. A null reason restores the normal behaviour. */
-    default void preferOtherNodes(@Nullable String reason) {}
 
     /** Records that other nodes have deposed this node by deleting its records. {@link #enterElection} is called next. */
     default void onDeposed() {}

@@ -32,7 +32,6 @@ abstract class ElectedCandidacy implements Candidacy {
     final CoordinationStore store;
     final ClusterState state;
     private final SingleFlight cancelWrite;
-    private @Nullable String preferOthersReason;
 
     /** The newest appointment. */
     private OperatorCommands.@Nullable Appointment appointment;
@@ -67,7 +66,7 @@ abstract class ElectedCandidacy implements Candidacy {
             Duration timeout = store.sessionTimeout().multipliedBy(APPOINTMENT_TIMEOUT_IN_SESSIONS);
             appointmentExpired |= waitingSince.plus(timeout).isBefore(now);
         }
-        return Eligibility.of(view, preferOthersReason, appointmentExpired);
+        return Eligibility.of(view, appointmentExpired);
     }
 
     @Override
@@ -162,9 +161,4 @@ abstract class ElectedCandidacy implements Candidacy {
      * @param appointed whether an operator has appointed this node, which overrides its position among the candidates
      */
     abstract ElectionDecision decide(boolean appointed);
-
-    @Override
-    public final void preferOtherNodes(@Nullable String reason) {
-        preferOthersReason = reason;
-    }
 }

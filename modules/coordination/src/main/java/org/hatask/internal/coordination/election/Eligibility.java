@@ -39,10 +39,9 @@ record Eligibility(EligibilityStatus status, String cause) {
     /**
      * Computes the eligibility of this node.
      *
-     * @param preferOthersReason why this node prefers not to be master, or null
      * @param appointmentExpired whether the appointment has left the cluster without a master for too long, and no longer binds other nodes
      */
-    static Eligibility of(ClusterView view, @Nullable String preferOthersReason, boolean appointmentExpired) {
+    static Eligibility of(ClusterView view, boolean appointmentExpired) {
         Node self = view.self();
         OperatorCommands.DrainCommand drain = view.commands().drained().get(self.id());
         if (drain != null) {
@@ -67,14 +66,22 @@ record Eligibility(EligibilityStatus status, String cause) {
         boolean anotherCanLead = view.canAnotherNodeBecomeMaster();
         Optional<Node> withLinks =
                 otherCandidates(view).filter(Node::acceptsLinks).findFirst();
-        String reason = self.components().hasFailed(CLUSTER)
-                ? "a @MasterOnly bean keeps failing on " + self.id()
-                : preferOthersReason;
-        if (reason != null && hasReplacement(view)) {
-            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, reason);
+        if (self.components().hasFailed(CLUSTER) && replacements(view).findAny().isPresent()) {
+            return new Eligibility(
+                    EligibilityStatus.PREFERS_OTHERS, "a @MasterOnly bean keeps failing on " + self.id());
+        }
+        boolean yieldsToFitNode = self.marks().avoidsMastership()
+                && replacements(view).anyMatch(node -> !node.marks().avoidsMastership());
+        String handOver = self.marks().handOver();
+        if (yieldsToFitNode && handOver != null) {
+            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, handOver);
         }
         Eligibility eligibility =
                 ofAppointment(view, view.commands().appointment(), anotherCanLead, appointmentExpired);
+        // The other marks neither depose a master nor override an operator.
+        if (yieldsToFitNode && eligibility.status() == EligibilityStatus.ELECTABLE && !view.isMaster(self)) {
+            return new Eligibility(EligibilityStatus.PREFERS_OTHERS, self.id() + " is not ready to lead");
+        }
         // Other nodes cannot call a master that accepts no links. Only an operator overrides this preference.
         return eligibility.status() == EligibilityStatus.ELECTABLE && !self.acceptsLinks() && withLinks.isPresent()
                 ? new Eligibility(
@@ -84,12 +91,12 @@ record Eligibility(EligibilityStatus status, String cause) {
     }
 
     /**
-     * Returns whether another member would lead if this node did not. A member without links leaves the mastership to a node with links,
+     * Returns the members that would lead if this node did not. A member without links leaves the mastership to a node with links,
      * and a member whose components fail leaves it to any other node, so this node must not wait for such members.
      */
-    private static boolean hasReplacement(ClusterView view) {
+    private static Stream<Node> replacements(ClusterView view) {
         return otherCandidates(view)
-                .anyMatch(node -> (node.acceptsLinks() || !view.self().acceptsLinks())
+                .filter(node -> (node.acceptsLinks() || !view.self().acceptsLinks())
                         && !node.components().hasFailed(CLUSTER));
     }
 

@@ -140,11 +140,6 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
         }
     }
 
-    void preferOtherNodes(@Nullable String reason) {
-        candidacy.preferOtherNodes(reason);
-        evaluate();
-    }
-
     void close() {
         lease.close();
         watch.close();

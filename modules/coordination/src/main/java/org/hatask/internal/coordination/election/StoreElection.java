@@ -12,7 +12,6 @@ import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.supervision.Timeouts;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The {@link MasterElection} on a {@link CoordinationStore}. Combines a {@link MastershipHolder}, which acquires and holds the mastership, with a
@@ -76,11 +75,6 @@ public final class StoreElection implements MasterElection {
     @Override
     public void release(long epoch, String cause) {
         loop.execute(() -> holder.releaseAfterFailure(epoch, cause));
-    }
-
-    @Override
-    public void preferOtherNodes(@Nullable String reason) {
-        loop.execute(() -> holder.preferOtherNodes(reason));
     }
 
     @Override

@@ -113,6 +113,7 @@ final class AssignmentWatch {
                 continue;
             }
             Node node = members.get(leader.incarnation());
+            Map<String, Integer> groups = GroupRecordCodec.readGroups(entry.value());
             // A registered node that is not a member at the moment keeps its partitions, but receives no more.
             GroupCandidate candidate = new GroupCandidate(
                     leader,
@@ -121,17 +122,40 @@ final class AssignmentWatch {
                     node != null && !node.mayBecomeMaster(),
                     view.master() != null
                             && leader.incarnation().equals(view.master().incarnation()),
-                    GroupRecordCodec.readGroups(entry.value()),
+                    groups,
                     assignment.drained().keySet().stream()
                             .filter(group -> assignment.isDrained(group, leader.nodeId()))
                             .collect(Collectors.toSet()),
-                    node == null ? Set.of() : node.components().failedGroups());
+                    node == null ? Set.of() : avoidedGroups(node, groups.keySet()));
             candidates.add(
                     node == null
                             ? candidate
                             : candidate.drainedFor(node.missingLabels().groups().keySet()));
         }
-        return preferNodesWithComponents(preferNodesWithLinks(candidates, members), members);
+        return preferFitNodes(preferNodesWithComponents(preferNodesWithLinks(candidates, members), members), members);
+    }
+
+    private static Set<String> avoidedGroups(Node node, Set<String> declared) {
+        return node.marks().avoidsMastership() ? declared : node.components().failedGroups();
+    }
+
+    /** Excludes a node that asks for a hand-over from each group that a fit node can lead. */
+    private static List<GroupCandidate> preferFitNodes(List<GroupCandidate> candidates, Map<String, Node> members) {
+        Set<String> groupsWithFitNode = new HashSet<>();
+        candidates.forEach(candidate -> candidate.groups().forEach((group, size) -> {
+            if (candidate.mayBecomeMaster(group, size)
+                    && !candidate.avoidedGroups().contains(group)) {
+                groupsWithFitNode.add(group);
+            }
+        }));
+        return candidates.stream()
+                .map(candidate -> {
+                    Node node = members.get(candidate.leader().incarnation());
+                    return node == null || node.marks().handOver() == null
+                            ? candidate
+                            : candidate.drainedFor(groupsWithFitNode);
+                })
+                .toList();
     }
 
     /** Excludes a node from each group whose {@code @MasterOnly} beans fail or are missing there, if a better node can lead the group. */

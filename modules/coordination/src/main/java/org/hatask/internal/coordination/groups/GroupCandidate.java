@@ -16,7 +16,8 @@ import org.hatask.internal.cluster.Assignment.Leader;
  * @param groups the groups that the node declares, with their partition counts
  * @param drainedGroups the groups for which an operator has drained the node, for which the node lacks a label, or that the node leaves
  *     to nodes with links
- * @param failedGroups the groups with a {@code @MasterOnly} bean that has failed repeatedly on the node
+ * @param avoidedGroups the groups that the node receives only as the last resort, because of its marks or because a
+ *     {@code @MasterOnly} bean has failed repeatedly on the node
  */
 record GroupCandidate(
         Leader leader,
@@ -26,13 +27,13 @@ record GroupCandidate(
         boolean isClusterMaster,
         Map<String, Integer> groups,
         Set<String> drainedGroups,
-        Set<String> failedGroups) {
+        Set<String> avoidedGroups) {
 
     GroupCandidate drainedFor(Set<String> moreGroups) {
         Set<String> all = new HashSet<>(drainedGroups);
         all.addAll(moreGroups);
         return new GroupCandidate(
-                leader, weight, acceptsPartitions, leaving, isClusterMaster, groups, all, failedGroups);
+                leader, weight, acceptsPartitions, leaving, isClusterMaster, groups, all, avoidedGroups);
     }
 
     boolean mayBecomeMaster(String group, int partitions) {

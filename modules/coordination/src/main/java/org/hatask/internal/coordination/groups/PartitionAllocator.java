@@ -238,8 +238,9 @@ final class PartitionAllocator {
         return candidatesByLeader.values().stream()
                 .filter(candidate ->
                         !candidate.leader().equals(excluded) && candidate.mayBecomeMaster(group, size(group)))
-                .min(Comparator.<GroupCandidate>comparingDouble(
-                                candidate -> (load(pool, candidate) + 1.0) / candidate.weight())
+                .min(Comparator.comparing((GroupCandidate candidate) ->
+                                candidate.avoidedGroups().contains(group))
+                        .thenComparingDouble(candidate -> (load(pool, candidate) + 1.0) / candidate.weight())
                         .thenComparing(candidate -> candidate.leader().nodeId()))
                 .map(GroupCandidate::leader)
                 .orElse(null);
@@ -272,7 +273,7 @@ final class PartitionAllocator {
                 boolean improvesBalance = (long) load(pool, from) * to.weight() > (load(pool, to) + 1L) * from.weight();
                 for (String group : improvesBalance ? poolGroups : List.<String>of()) {
                     if (to.mayBecomeMaster(group, size(group))
-                            && !to.failedGroups().contains(group)
+                            && !to.avoidedGroups().contains(group)
                             && moveOne(group, from.leader(), to.leader())) {
                         return true;
                     }

@@ -11,6 +11,7 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.coordination.election.Eligibility.EligibilityStatus;
@@ -37,7 +38,6 @@ class EligibilityTest {
         return Eligibility.of(
                 new ClusterView(
                         self, members, master, null, null, 4, commands, Assignment.NONE, new CompletableFuture<>()),
-                null,
                 appointmentExpired);
     }
 
@@ -133,11 +133,30 @@ class EligibilityTest {
                 .isEqualTo(EligibilityStatus.APPOINTED);
     }
 
+    @Test
+    void aStartingNodeLeadsOnlyIfItIsMasterAlreadyPromotedOrAlone() {
+        NodeMarks starting = new NodeMarks(true, null, Map.of(), null, false);
+        Node self = N1.withMarks(starting);
+        Node master = node("n9", NodeState.UP, true).withMarks(starting);
+
+        assertThat(status(self, List.of(self, N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.PREFERS_OTHERS);
+        assertThat(status(self, List.of(self, N2), promoted(N1))).isEqualTo(EligibilityStatus.APPOINTED);
+        assertThat(status(self, List.of(self), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.ELECTABLE);
+        assertThat(status(master, List.of(master, N2), OperatorCommands.NONE)).isEqualTo(EligibilityStatus.ELECTABLE);
+    }
+
     private static Eligibility preferringOthers(Node self, List<Node> members, OperatorCommands commands) {
         return Eligibility.of(
                 new ClusterView(
-                        self, members, null, null, null, 4, commands, Assignment.NONE, new CompletableFuture<>()),
-                "stuck",
+                        self.withMarks(new NodeMarks(false, "stuck", Map.of(), "stuck", true)),
+                        members,
+                        null,
+                        null,
+                        null,
+                        4,
+                        commands,
+                        Assignment.NONE,
+                        new CompletableFuture<>()),
                 false);
     }
 

@@ -45,9 +45,10 @@ public final class LongRunDetector {
     /**
      * The oldest run of a task that takes unusually long.
      *
+     * @param id the id of the stored task; null for a run without a task store
      * @param expected the duration after which a run of this task counts as long
      */
-    public record LongRun(String task, String id, String node, Instant startedAt, Duration expected) {}
+    public record LongRun(String task, @Nullable String id, String node, Instant startedAt, Duration expected) {}
 
     /** @param earlierRuns returns the durations of earlier runs of the same work, which may be older than the retention of tasks */
     public LongRunDetector(TaskStore store, TaskRegistry registry, Function<TaskRecord, List<Duration>> earlierRuns) {
@@ -103,7 +104,8 @@ public final class LongRunDetector {
         return List.copyOf(oldest.values());
     }
 
-    private static Duration threshold(TaskDefinition task, List<TaskRecord> history, List<Duration> earlier) {
+    /** Returns the duration after which a run counts as long, given the records and the durations of earlier runs. */
+    public static Duration threshold(TaskDefinition task, List<TaskRecord> history, List<Duration> earlier) {
         TaskDefinition.RunLimits limits = task.runLimits();
         if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
             return limits.slowAfter();

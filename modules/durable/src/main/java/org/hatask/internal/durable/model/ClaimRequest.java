@@ -41,6 +41,9 @@ public record ClaimRequest(
         @Nullable Instant overdueBefore,
         int maxNodeDeaths) {
 
+    /** Lets a retry wait for a busy node. The wait is limited, because a member may be unable to claim. */
+    private static final Duration RESERVATION_AFTER_FAILURE = Duration.ofMinutes(5);
+
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
         limits = List.copyOf(limits);
@@ -54,12 +57,25 @@ public record ClaimRequest(
      * @param others the ids of the other nodes that may execute the task
      * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
      * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
+     * @param failedLast whether the last attempt of this name has failed on the worker's node
      */
-    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
+    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed, boolean failedLast) {
 
         public Claimable {
             others = Set.copyOf(others);
         }
+
+        public Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
+            this(epoch, others, onNodeLoss, keyed, false);
+        }
+    }
+
+    /** Returns how long a due task of this name is reserved for other nodes if its last attempt ran on this node. */
+    public Duration reservation(Claimable task) {
+        if (task.others().isEmpty()) {
+            return Duration.ZERO;
+        }
+        return task.failedLast() ? RESERVATION_AFTER_FAILURE : leaveToOthers;
     }
 
     /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */

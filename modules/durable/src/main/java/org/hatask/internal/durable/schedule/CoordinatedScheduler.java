@@ -5,10 +5,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -18,11 +20,13 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.admin.LongRunDetector;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.execute.Attempt;
@@ -32,6 +36,8 @@ import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +53,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
+    /** How long a due retry is left to the other nodes, which read the record once a second. */
+    private static final Duration LEAVE_TO_OTHERS = Duration.ofSeconds(10);
+
     private final List<TaskDefinition> tasks;
     private final DurableDependencies dependencies;
     private final InstantSource clock;
@@ -58,6 +67,12 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private final Map<String, CoordinatedSchedule> lastRead = new ConcurrentSkipListMap<>();
     private final Map<String, CoordinatedSchedule.RunFailure> dismissed = new ConcurrentHashMap<>();
+    /** The duration of the longest successful run that this node has seen. */
+    private final Map<TaskDefinition, Duration> longestRuns = new ConcurrentHashMap<>();
+
+    /** The run as this node left it after its last attempt. */
+    private final Map<TaskDefinition, CoordinatedSchedule.OpenRun> leftRuns = new HashMap<>();
+
     private Future<?> timer = CompletableFuture.completedFuture(null);
     private long lastContactNanos;
     private volatile boolean stopping;
@@ -115,7 +130,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private boolean advance(CoordinatedRecords.Copies copies) {
         TaskDefinition task = copies.task();
         CoordinatedSchedule before = copies.schedule();
-        lastRead.put(task.name(), before);
+        noteDuration(task, lastRead.put(task.name(), before), before);
         Instant now = clock.instant();
         CoordinatedSchedule after =
                 self().incarnation().equals(before.owner()) ? execute(task, before, now) : recover(task, before, now);
@@ -126,8 +141,11 @@ public final class CoordinatedScheduler implements AutoCloseable {
         if (after.storedBy().stream().filter(records::isLive).count() == 0) {
             after = after.declare(task, self(), records::isLive, now);
         }
-        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task)) {
+        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task) && isPreferred(task, after, now)) {
             after = after.claim(self().incarnation(), now);
+        }
+        if (self().incarnation().equals(before.owner()) && after.run() != null) {
+            leftRuns.put(task, after.run());
         }
         boolean written = !(after.equals(before) && copies.agree()) && records.write(copies, after);
         if (written && before.owner() != null && after.owner() == null) {
@@ -220,6 +238,48 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 && self().state() != NodeState.DRAINING
                 && !attempts.containsKey(task)
                 && dependencies.executor().admits(task, partition(task));
+    }
+
+    /** Returns false if the verdict excludes this node, or if another node should make the retry of this node's attempt. */
+    private boolean isPreferred(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
+        List<Node> others = dependencies
+                .alternatives(task)
+                .filter(node -> schedule.declarations().hasNode(Set.of(node.incarnation())))
+                .toList();
+        CoordinatedSchedule.OpenRun run = schedule.run();
+        int failures = run == null ? 0 : run.failures();
+        boolean leavesRetry = failures > 0
+                && Objects.equals(run, leftRuns.get(task))
+                && now.isBefore(schedule.dueAt().plus(LEAVE_TO_OTHERS))
+                && others.stream().anyMatch(node -> dependencies.verdict().mayLeaveRetryTo(node, task));
+        return !leavesRetry && dependencies.takesAttempt(task, failures, others.stream());
+    }
+
+    private void noteDuration(TaskDefinition task, @Nullable CoordinatedSchedule earlier, CoordinatedSchedule current) {
+        CoordinatedSchedule.OpenRun run = earlier == null ? null : earlier.run();
+        Instant end = current.busyUntil();
+        if (run != null && end != null && end.isAfter(run.dueAt()) && current.failure() == null) {
+            longestRuns.merge(task, Duration.between(run.dueAt(), end), Durations::max);
+        }
+    }
+
+    /** Returns the attempts on any member that take unusually long, without reading the store. */
+    public List<LongRunDetector.LongRun> longRuns() {
+        List<LongRunDetector.LongRun> found = new ArrayList<>();
+        for (TaskDefinition task : tasks) {
+            CoordinatedSchedule schedule = lastRead.get(task.name());
+            Duration expected = LongRunDetector.threshold(
+                    task, List.of(), Stream.ofNullable(longestRuns.get(task)).toList());
+            // The due time of a running attempt is its start.
+            CoordinatedSchedule.OpenRun run = schedule == null ? null : schedule.run();
+            if (run != null && run.dueAt().plus(expected).isBefore(clock.instant())) {
+                dependencies.cluster().view().members().stream()
+                        .filter(node -> node.incarnation().equals(run.owner()))
+                        .forEach(node -> found.add(
+                                new LongRunDetector.LongRun(task.name(), null, node.id(), run.dueAt(), expected)));
+            }
+        }
+        return found;
     }
 
     private Partition partition(TaskDefinition task) {

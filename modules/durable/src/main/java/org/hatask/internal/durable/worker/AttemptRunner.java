@@ -184,7 +184,9 @@ public final class AttemptRunner {
                 task.role() != Role.MASTER || (epoch != 0 && claimed.record().epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
-        } else if (!hasRole || !admits(task)) {
+        } else if (!hasRole
+                || !admits(task)
+                || !dependencies.takesAttempt(task, claimed.record().failures(), dependencies.alternatives(task))) {
             finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else {
             execute(claimed, epoch);

@@ -5,14 +5,19 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.node.Engine;
 
@@ -30,6 +35,7 @@ public record DurableDependencies(
         CoordinationStore coordination,
         Mastership mastership,
         TaskExecutor executor,
+        Verdict verdict,
         LinkTransport links,
         TaskCodec codec,
         Supplier<TaskRegistry> registry,
@@ -44,6 +50,7 @@ public record DurableDependencies(
                 engine.cluster().store(),
                 engine.cluster().groups(),
                 engine.executor(),
+                engine.verdict(),
                 engine.transport(),
                 engine.codec(),
                 engine::tasks,
@@ -51,5 +58,30 @@ public record DurableDependencies(
                 engine.registrar()::isScheduleEnabled,
                 engine.callbacks(),
                 engine.cluster().events()::publish);
+    }
+
+    /** Returns the other members that could execute a stored task in place of this node. */
+    public Stream<Node> alternatives(TaskDefinition task) {
+        ClusterView view = cluster.view();
+        return TaskPoller.otherEligibleNodes(view, task)
+                .filter(node -> task.role() != Role.MASTER
+                        && node.hasTaskStore() == view.self().hasTaskStore())
+                .filter(node -> node.findIncompatibility(task.nameOn(node), task.signature())
+                        .isEmpty());
+    }
+
+    /**
+     * Returns whether this node should start a stored task, and uses up a trial if one is due.
+     *
+     * @param failures how many attempts have failed. A retry is no trial, because it may be the last attempt
+     */
+    public boolean takesAttempt(TaskDefinition task, int failures, Stream<Node> alternatives) {
+        Node self = cluster.view().self();
+        Verdict.Answer answer = verdict.ask(self, task, alternatives);
+        if (answer == Verdict.Answer.TRIAL) {
+            verdict.startTrial(self, task);
+            return failures == 0;
+        }
+        return answer == Verdict.Answer.RUN;
     }
 }

@@ -166,6 +166,7 @@ final class TaskPoller {
         claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
         capacity.replaceAll(
                 (task, slots) -> mayPrefetch(task, effective) ? slots + claimedTasks.prefetchCount(task) : slots);
+        capacity.replaceAll(this::limitByVerdict);
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
             return false;
@@ -215,6 +216,17 @@ final class TaskPoller {
         omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
         expectStarts(records, effective);
         return records.size() == atMost;
+    }
+
+    private int limitByVerdict(String name, int slots) {
+        TaskDefinition task = registry.find(name).orElseThrow();
+        return switch (dependencies
+                .verdict()
+                .ask(dependencies.cluster().view().self(), task, dependencies.alternatives(task))) {
+            case RUN -> slots;
+            case TRIAL -> Math.min(slots, 1);
+            case YIELD -> 0;
+        };
     }
 
     /**
@@ -315,15 +327,19 @@ final class TaskPoller {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
             if (task.isStored() && hasRole(view, task) && runner.admits(task)) {
-                Set<String> others =
-                        otherEligibleNodes(view, task).map(Node::id).collect(Collectors.toSet());
+                Set<String> others = dependencies
+                        .alternatives(task)
+                        .filter(node -> dependencies.verdict().mayLeaveRetryTo(node, task))
+                        .map(Node::id)
+                        .collect(Collectors.toSet());
                 executable.put(
                         task.name(),
                         new ClaimRequest.Claimable(
                                 runner.epoch(task),
                                 others,
                                 task.onNodeLoss(),
-                                task.flow().isKeyed()));
+                                task.flow().isKeyed(),
+                                dependencies.verdict().hasFailedLast(view.self(), task)));
             }
         }
         return executable;

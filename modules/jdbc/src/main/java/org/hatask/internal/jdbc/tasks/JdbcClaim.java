@@ -204,7 +204,7 @@ final class JdbcClaim {
     }
 
     static long leftToOthersMillis(ClaimRequest request, ClaimRequest.Claimable task) {
-        return task.others().isEmpty() ? 0 : request.leaveToOthers().toMillis();
+        return request.reservation(task).toMillis();
     }
 
     TaskRows run() {

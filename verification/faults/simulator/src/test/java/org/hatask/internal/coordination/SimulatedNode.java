@@ -15,6 +15,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.CommandHandler.Command;
 import org.hatask.internal.cluster.MastershipListener;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.Partition;
@@ -260,7 +261,10 @@ public final class SimulatedNode implements MastershipListener {
     }
 
     void preferOtherNodes(@Nullable String reason) {
-        process.deliver(() -> election.preferOtherNodes(reason));
+        process.deliver(() -> {
+            state.updateSelf(self -> self.withMarks(new NodeMarks(false, reason, Map.of(), reason, false)));
+            membership.publishSelf();
+        });
     }
 
     @Override

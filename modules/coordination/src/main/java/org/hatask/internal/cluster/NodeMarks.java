@@ -1,0 +1,41 @@
+package org.hatask.internal.cluster;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The evidence against a node, as the node itself publishes it in its member record. A mark is only a preference: a marked node
+ * leaves work and masterships to a member without the mark, and keeps them if there is no such member.
+ *
+ * @param starting whether the application has not finished its startup, which includes its runners
+ * @param unfit why the node should get no work, or null
+ * @param failing how each task fails that keeps failing on the node, by task name
+ * @param handOver why the node should give up its masterships, or null
+ * @param resting whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
+ */
+public record NodeMarks(
+        boolean starting,
+        @Nullable String unfit,
+        Map<String, String> failing,
+        @Nullable String handOver,
+        boolean resting) {
+
+    public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false);
+
+    public NodeMarks {
+        // A stored record may lack the map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
+        failing = failing == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
+    }
+
+    /** Returns whether the node is only the last resort for all tasks. */
+    public boolean avoidsWork() {
+        return starting || unfit != null;
+    }
+
+    /** Returns whether the node is only the last resort for a mastership that it does not hold yet. */
+    public boolean avoidsMastership() {
+        return avoidsWork() || handOver != null || resting;
+    }
+}

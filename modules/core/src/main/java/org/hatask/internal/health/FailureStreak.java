@@ -1,0 +1,130 @@
+package org.hatask.internal.health;
+
+import java.time.Duration;
+import org.hatask.Role;
+import org.hatask.SnoozeException;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the attempts of one task that have failed in a row on one node, and spaces the trials there. Times are monotonic
+ * nanoseconds. The monitor of this object guards all state.
+ */
+final class FailureStreak {
+
+    private static final int FAILURES_TO_MARK = 10;
+
+    /** Lower than for exceptions, because each timeout takes long and no other node serves the task meanwhile. */
+    private static final int MASTER_TIMEOUTS_TO_MARK = 5;
+
+    /** Timeouts that lie closer together can be the end of one peak. */
+    private static final Duration MASTER_TIMEOUTS_SPAN = Duration.ofSeconds(3);
+
+    /** The weight of the latest success in {@link #usualLength}. */
+    private static final double LEARNING_RATE = 1.0 / 16;
+
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+
+    /** For a schedule without retry, where a trial costs a run, and short pauses would make every run a trial. */
+    private static final Duration LONGEST_PAUSE_OF_SCHEDULE = Duration.ofMinutes(5);
+
+    private final boolean forMaster;
+    private final Duration longestPause;
+    private long length;
+
+    /** The average number of failures between two successes. A task that often fails needs a longer streak for a mark. */
+    private double usualLength;
+
+    private long firstFailureAt;
+    private @Nullable Long lastOutcomeAt;
+    private @Nullable String reason;
+    private Duration pause = FIRST_PAUSE;
+    private @Nullable Long trialAt;
+
+    FailureStreak(TaskDefinition task) {
+        forMaster = task.role() == Role.MASTER;
+        longestPause =
+                task.hasSchedule() && task.retry().maxAttempts() == 1 ? LONGEST_PAUSE_OF_SCHEDULE : LONGEST_PAUSE;
+    }
+
+    /** Adds an outcome. An exception of a {@code MASTER} task ends the streak, because no other node can be compared. */
+    synchronized void record(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+        if (outcome instanceof Outcome.Succeeded || (forMaster && outcome instanceof Outcome.Failed)) {
+            usualLength += (Math.min(length, failuresToMark()) - usualLength) * LEARNING_RATE;
+            length = 0;
+            lastOutcomeAt = now;
+            reason = null;
+            pause = FIRST_PAUSE;
+            trialAt = null;
+        } else if (outcome instanceof Outcome.Failed failed) {
+            if (failed.rejectionTypes().isEmpty() && !failed.isCausedBy(SnoozeException.class)) {
+                // The message may contain the application's data, which must not reach the coordination store.
+                addFailure(
+                        "keeps failing with "
+                                + failed.typeNames().stream().findFirst().orElse("an exception"),
+                        now);
+            }
+        } else if (hasHung(task, outcome, tookNanos, now)) {
+            addFailure("keeps running into its timeout of " + task.timeoutText(), now);
+        }
+    }
+
+    /**
+     * Distinguishes a hang from overload, under which attempts lose their time in a queue, or others succeed meanwhile. Only the
+     * first attempt of a streak must run for its whole timeout, because later ones queue behind the hanging attempts.
+     */
+    private boolean hasHung(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+        // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
+        boolean timedOut = outcome instanceof Outcome.Cancelled
+                || (outcome instanceof Outcome.Unknown unknown && unknown.timedOut());
+        boolean ranWholeTimeout = tookNanos >= 0.9 * task.timeout().toNanos();
+        return timedOut && (length > 0 || (ranWholeTimeout && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
+    }
+
+    private void addFailure(String how, long now) {
+        if (length++ == 0) {
+            firstFailureAt = now;
+        }
+        lastOutcomeAt = now;
+        boolean isLong = forMaster
+                ? length >= MASTER_TIMEOUTS_TO_MARK && now - firstFailureAt >= MASTER_TIMEOUTS_SPAN.toNanos()
+                : length >= failuresToMark();
+        if (isLong && reason == null) {
+            reason = how;
+            trialAt = now + pause.toNanos();
+        }
+    }
+
+    private long failuresToMark() {
+        return Math.round(FAILURES_TO_MARK * (1 + usualLength));
+    }
+
+    /** Returns how the task keeps failing, or null. A mark that no attempt confirms expires, and the next failure restores it. */
+    synchronized @Nullable String mark(long now) {
+        return reason != null && hasOutcomeWithin(longestPause.plus(longestPause), now) ? reason : null;
+    }
+
+    synchronized boolean hasOutcomeWithin(Duration period, long now) {
+        return lastOutcomeAt != null && now - lastOutcomeAt < period.toNanos();
+    }
+
+    synchronized boolean hasFailedLast() {
+        return length > 0;
+    }
+
+    /** Returns whether the pause is over. If the mark comes from the member record, the first query starts the pause. */
+    synchronized boolean isTrialDue(long now) {
+        if (trialAt == null) {
+            trialAt = now + pause.toNanos();
+        }
+        return now - trialAt >= 0;
+    }
+
+    synchronized void startTrial(long now) {
+        pause = Durations.min(pause.plus(pause), longestPause);
+        trialAt = now + pause.toNanos();
+    }
+}

@@ -1,0 +1,155 @@
+package org.hatask.internal.health;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.Role;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Outcome;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers whether a node should run a task now. Calls, claims, schedules and the status ask this class, and the elections read
+ * the {@link NodeMarks} that are published from it.
+ *
+ * <p>A node has up to two <em>marks</em> for a task: the node is unfit or starting, and the task keeps failing there. The node is
+ * <em>excluded</em> from the task while a reachable alternative has fewer marks. So a task that fails everywhere excludes no node,
+ * and one node always remains. A <em>trial</em> is an attempt that tests whether a failing node has recovered. The circuit breakers
+ * of {@link NodeHealth} then choose among the remaining nodes, because a slow node is better than a failing one.
+ *
+ * <p>Thread-safe. Has no thread, and does not block.
+ */
+public final class Verdict {
+
+    /** How long the outcomes of this node's calls override another node's member record, which arrives later. */
+    private static final Duration RECORD_DELAY = Duration.ofSeconds(3);
+
+    /** What a node should do with the next attempt of a task. */
+    public enum Answer {
+        RUN,
+        /** The node is excluded, but may get one attempt; see {@link Verdict#startTrial}. */
+        TRIAL,
+        /** The node is excluded. */
+        YIELD
+    }
+
+    private final Supplier<ClusterView> view;
+    private final NodeHealthGate breakers;
+    private final LongSupplier nanoTime;
+
+    /** By incarnation and task name. The streaks of other nodes cover only this node's calls. */
+    private final Map<String, Map<String, FailureStreak>> streaks = new ConcurrentHashMap<>();
+
+    public Verdict(Supplier<ClusterView> view, NodeHealthGate breakers, LongSupplier nanoTime) {
+        this.view = view;
+        this.breakers = breakers;
+        this.nanoTime = nanoTime;
+    }
+
+    public NodeHealthGate breakers() {
+        return breakers;
+    }
+
+    /** Adds the outcome of an attempt of any kind that this node has executed. */
+    public void recordRun(TaskDefinition task, Outcome outcome, long tookNanos) {
+        if (task.role() != Role.ALL) {
+            streak(view.get().self(), task).record(task, outcome, tookNanos, nanoTime.getAsLong());
+        }
+    }
+
+    /** Adds the outcome of an attempt that this node has sent. */
+    public void recordCall(Node node, TaskDefinition task, Outcome outcome, long tookNanos) {
+        if ((task.role() == Role.ANY || task.role() == Role.WORKER) && !isSelf(node)) {
+            streak(node, task).record(task, outcome, tookNanos, nanoTime.getAsLong());
+        }
+    }
+
+    /**
+     * Decides on the next attempt, without using up a trial.
+     *
+     * @param alternatives the nodes that could run the attempt, with or without {@code node}; read only for a marked node
+     */
+    public Answer ask(Node node, TaskDefinition task, Stream<Node> alternatives) {
+        int marks = countMarks(node, task);
+        if (marks == 0 || alternatives.noneMatch(other -> countMarks(other, task) < marks && isReachable(other))) {
+            return Answer.RUN;
+        }
+        return !marksOf(node).avoidsWork() && streak(node, task).isTrialDue(nanoTime.getAsLong())
+                ? Answer.TRIAL
+                : Answer.YIELD;
+    }
+
+    /** Uses up the trial, and starts a longer pause. */
+    public void startTrial(Node node, TaskDefinition task) {
+        streak(node, task).startTrial(nanoTime.getAsLong());
+    }
+
+    /** Returns whether a retry may be left to the other node, because that node has no more marks than this one. */
+    public boolean mayLeaveRetryTo(Node other, TaskDefinition task) {
+        return countMarks(other, task) <= countMarks(view.get().self(), task);
+    }
+
+    /** Returns whether the last known attempt of the task on the node has failed. */
+    public boolean hasFailedLast(Node node, TaskDefinition task) {
+        return streak(node, task).hasFailedLast();
+    }
+
+    public boolean isMarked(Node node, TaskDefinition task) {
+        return countMarks(node, task) > 0;
+    }
+
+    private int countMarks(Node node, TaskDefinition task) {
+        return (marksOf(node).avoidsWork() ? 1 : 0) + (failure(node, task) == null ? 0 : 1);
+    }
+
+    /** Returns how the task keeps failing on the node, as a phrase that follows the task's name, or null. */
+    public @Nullable String failure(Node node, TaskDefinition task) {
+        FailureStreak streak = streak(node, task);
+        String published = isSelf(node) ? null : node.marks().failing().get(task.nameOn(node));
+        boolean hasFailedLast = streak.hasFailedLast();
+        if (published == null && !hasFailedLast) {
+            return null; // The usual case needs no clock.
+        }
+        long now = nanoTime.getAsLong();
+        boolean isFresh = isSelf(node) || streak.hasOutcomeWithin(RECORD_DELAY, now);
+        return isFresh && (published == null || !hasFailedLast) ? streak.mark(now) : published;
+    }
+
+    /** Returns why the node is only the last resort for all tasks, or null. */
+    public @Nullable String unfitness(Node node) {
+        NodeMarks marks = marksOf(node);
+        return marks.unfit() == null && marks.starting() ? "its application has not finished starting" : marks.unfit();
+    }
+
+    public boolean isReachable(Node node) {
+        return breakers.condition(node).status() != Status.UNREACHABLE;
+    }
+
+    /** Drops the streaks of the nodes that have left. */
+    public void forgetDepartedNodes() {
+        streaks.keySet()
+                .retainAll(view.get().membersAndSelf().map(Node::incarnation).collect(Collectors.toSet()));
+    }
+
+    /** This node's own entry among the members is as late as any other member record. */
+    private NodeMarks marksOf(Node node) {
+        return (isSelf(node) ? view.get().self() : node).marks();
+    }
+
+    private boolean isSelf(Node node) {
+        return node.isSameProcessAs(view.get().self());
+    }
+
+    private FailureStreak streak(Node node, TaskDefinition task) {
+        return streaks.computeIfAbsent(node.incarnation(), any -> new ConcurrentHashMap<>())
+                .computeIfAbsent(task.name(), any -> new FailureStreak(task));
+    }
+}

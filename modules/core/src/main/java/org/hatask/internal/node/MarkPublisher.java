@@ -1,0 +1,173 @@
+package org.hatask.internal.node;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.hatask.OffRole;
+import org.hatask.Role;
+import org.hatask.internal.balance.RoleRouter;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.health.Finding;
+import org.hatask.internal.health.OwnMarks;
+import org.hatask.internal.health.Verdict;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/**
+ * Publishes the marks of this node in its member record and in the log, and lists the marks of all members for the status. {@link
+ * Verdict} defines the terms. The monitor of this object guards the fields.
+ */
+public final class MarkPublisher {
+
+    private static final Logger log = LoggerFactory.getLogger(MarkPublisher.class);
+
+    /** Limits the writes of a mark that keeps changing, because every member reads each write. */
+    private static final Duration WRITE_PAUSE = Duration.ofSeconds(1);
+
+    private final Engine engine;
+    private final Verdict verdict;
+    private final ConfigurableApplicationContext context;
+    private final ApplicationFitness fitness;
+    private final OwnMarks marks;
+    private final List<Consumer<List<Finding>>> listeners = new ArrayList<>();
+    private boolean started;
+    private long nextWriteAt = System.nanoTime();
+    private List<Finding> findings = List.of();
+
+    MarkPublisher(Engine engine, Verdict verdict, ConfigurableApplicationContext context) {
+        this.engine = engine;
+        this.verdict = verdict;
+        this.context = context;
+        marks = new OwnMarks(verdict);
+        fitness = new ApplicationFitness(context, this::tick);
+        context.addApplicationListener(fitness);
+    }
+
+    /** Sets the first marks. Called before the node joins the cluster. */
+    synchronized void start() {
+        if (!started && !engine.cluster().settings.standalone()) {
+            started = true;
+            context.getBeanProvider(ReadinessGroup.class).ifAvailable(fitness::startPolling);
+            tick();
+        }
+    }
+
+    /** Updates the marks, except during a shutdown, when every application refuses traffic. Called by the health timer. */
+    synchronized void tick() {
+        ClusterView view = engine.cluster().state().view();
+        if (!started || context.isClosed() || view.self().state() == NodeState.DRAINING) {
+            return;
+        }
+        long now = System.nanoTime();
+        String stuck = engine.watchdog().state().suspect();
+        NodeMarks before = view.self().marks();
+        NodeMarks after = marks.next(
+                view, engine.tasks().all(), fitness.isStarting(), stuck != null ? stuck : fitness.problem(now), now);
+        boolean isStartupStep = before.starting() != after.starting();
+        if (isStartupStep || now - nextWriteAt >= 0) {
+            if (!after.equals(before)) {
+                nextWriteAt = isStartupStep ? now : now + WRITE_PAUSE.toNanos();
+                engine.cluster().state().updateSelf(self -> self.withMarks(after));
+                engine.cluster().membership().publishSelf();
+            }
+            refreshFindings();
+        }
+    }
+
+    /** Returns the findings on all members. */
+    public synchronized List<Finding> findings() {
+        if (started) {
+            refreshFindings();
+        }
+        return findings;
+    }
+
+    /** Passes the findings on this node to the listener, now and after each change. The listener must not block. */
+    public synchronized void addListener(Consumer<List<Finding>> listener) {
+        listeners.add(listener);
+        listener.accept(own(findings));
+    }
+
+    private void refreshFindings() {
+        ClusterView view = engine.cluster().state().view();
+        List<Finding> before = own(findings);
+        findings = view.members().stream()
+                .flatMap(node -> findingsOn(node.isSameProcessAs(view.self()) ? view.self() : node, view).stream())
+                .toList();
+        List<Finding> after = own(findings);
+        after.stream()
+                .filter(finding -> !before.contains(finding))
+                .forEach(finding -> log.warn(
+                        "Node {} is {}: {}. Healthy nodes take over the work that they may run."
+                                + " Fix the cause, and the node returns by itself",
+                        finding.node(),
+                        finding.kind(),
+                        finding.reason()));
+        before.stream()
+                .filter(finding -> !after.contains(finding))
+                .forEach(finding -> log.info(
+                        "Node {} is no longer {}. The cause was: {}",
+                        finding.node(),
+                        finding.kind(),
+                        finding.reason()));
+        if (!after.equals(before)) {
+            listeners.forEach(listener -> listener.accept(after));
+        }
+    }
+
+    private List<Finding> own(List<Finding> all) {
+        String id = engine.cluster().state().view().self().id();
+        return all.stream()
+                .filter(finding -> finding.node().equals(id) && finding.kind() != Finding.Kind.STARTING)
+                .toList();
+    }
+
+    private List<Finding> findingsOn(Node node, ClusterView view) {
+        List<Finding> found = new ArrayList<>();
+        String unfit = verdict.unfitness(node);
+        if (unfit != null) {
+            found.add(finding(
+                    node, node.marks().unfit() == null ? Finding.Kind.STARTING : Finding.Kind.UNFIT, null, unfit));
+        }
+        node.marks().failing().forEach((name, how) -> {
+            if (engine.tasks()
+                    .find(name)
+                    .filter(task -> pointsToNode(task, node, view))
+                    .isPresent()) {
+                found.add(finding(node, Finding.Kind.FAILING, name, "task " + name + " " + how));
+            }
+        });
+        return found;
+    }
+
+    /** Returns whether a failing task is evidence against the node, which it is not if the task fails everywhere. */
+    private boolean pointsToNode(TaskDefinition task, Node node, ClusterView view) {
+        if (task.role() == Role.MASTER) {
+            return true;
+        }
+        List<Node> candidates =
+                RoleRouter.compatible(RoleRouter.candidates(view, task, view.partition(task.group(), null)), task);
+        return (task.isStored() || task.offRole() == OffRole.FORWARD)
+                && verdict.ask(node, task, candidates.stream()) != Verdict.Answer.RUN;
+    }
+
+    private Finding finding(Node node, Finding.Kind kind, @Nullable String task, String reason) {
+        return findings.stream()
+                .filter(known ->
+                        known.node().equals(node.id()) && known.reason().equals(reason))
+                .findFirst()
+                .orElseGet(() -> new Finding(node.id(), kind, task, reason, Instant.now()));
+    }
+
+    void close() {
+        fitness.close();
+    }
+}

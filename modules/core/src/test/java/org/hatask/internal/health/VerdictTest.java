@@ -1,0 +1,178 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.hatask.HaTask;
+import org.hatask.Role;
+import org.hatask.SnoozeException;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.dispatch.FakeHealthGate;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.health.Verdict.Answer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.springframework.security.access.AccessDeniedException;
+
+/** Tests the verdict and the marks of node n1, in simulated time. */
+class VerdictTest {
+
+    private static final Outcome SUCCEEDED = new Outcome.Succeeded(null);
+    private static final Outcome FAILED = Outcome.Failed.of(new IOException("disk full"));
+    private static final Outcome TIMED_OUT = new Outcome.Unknown("timeout", true);
+    private static final long SECOND = Duration.ofSeconds(1).toNanos();
+
+    static class Desk {
+        @HaTask(timeout = "1s")
+        public void any() {}
+
+        @HaTask(timeout = "1s", role = Role.MASTER)
+        public void master() {}
+    }
+
+    private final TaskDefinition any = Tasks.of(Desk.class, "any");
+    private final TaskDefinition master = Tasks.of(Desk.class, "master");
+    private final Node n1 = aNode("n1", "i1").build();
+    private final Node n2 = aNode("n2", "i2").build();
+    private final Node failingN2 = n2.withMarks(new NodeMarks(false, null, Map.of(any.name(), "fails"), null, false));
+    private final ClusterState state = new ClusterState(n1, Runnable::run);
+    private long now = -7;
+    private final Verdict verdict = new Verdict(state::view, new FakeHealthGate(), () -> now);
+    private final OwnMarks marks = new OwnMarks(verdict);
+
+    VerdictTest() {
+        state.setMembers(List.of(n1, n2), OperatorCommands.NONE);
+    }
+
+    private void run(int times, TaskDefinition task, Outcome outcome, long tookNanos) {
+        for (int i = 0; i < times; i++) {
+            now += tookNanos;
+            verdict.recordRun(task, outcome, tookNanos);
+        }
+    }
+
+    private Answer ask(Node node, Node... others) {
+        return verdict.ask(node, any, Stream.of(others));
+    }
+
+    private NodeMarks marksAfter(int seconds, @Nullable String unfit) {
+        now += seconds * SECOND;
+        return marks.next(state.view(), List.of(any, master), false, unfit, now);
+    }
+
+    @Test
+    void tenFailuresExcludeANodeOnlyBesideANodeWithoutTheMark() {
+        run(9, any, FAILED, 0);
+        assertThat(ask(n1, n2)).isEqualTo(Answer.RUN);
+
+        run(1, any, FAILED, 0);
+
+        assertThat(ask(n1, n2)).isEqualTo(Answer.YIELD);
+        assertThat(List.of(ask(n1), ask(n1, failingN2), ask(failingN2, n1))).containsOnly(Answer.RUN);
+        assertThat(marksAfter(0, null).failing()).containsValue("keeps failing with java.io.IOException");
+    }
+
+    @Test
+    void trialsBecomeRarerAndOneSuccessClearsTheMark() {
+        run(10, any, FAILED, 0);
+        List<Integer> trials = new ArrayList<>();
+        for (int second = 1; second <= 100; second++) {
+            now += SECOND;
+            if (ask(n1, n2) == Answer.TRIAL) {
+                trials.add(second);
+                verdict.startTrial(n1, any);
+                run(1, any, FAILED, 0);
+            }
+        }
+        assertThat(trials).containsExactly(5, 15, 35, 65, 95);
+
+        run(1, any, SUCCEEDED, 0);
+        assertThat(ask(n1, n2)).isEqualTo(Answer.RUN);
+    }
+
+    @Test
+    void aMarkWithoutAttemptsExpiresAndOneFailureRestoresIt() {
+        run(10, any, FAILED, 0);
+        assertThat(marksAfter(60, null)).isEqualTo(NodeMarks.NONE);
+
+        run(1, any, FAILED, 0);
+        assertThat(marksAfter(0, null).failing()).hasSize(1);
+    }
+
+    @Test
+    void aCallerDoesNotWaitForTheMemberRecord() {
+        for (int i = 0; i < 10; i++) {
+            verdict.recordCall(n2, any, FAILED, 0);
+        }
+        assertThat(ask(n2, n1)).isEqualTo(Answer.YIELD);
+
+        verdict.recordCall(n2, any, SUCCEEDED, 0);
+        assertThat(ask(failingN2, n1)).isEqualTo(Answer.RUN);
+        now += 3 * SECOND;
+        assertThat(ask(failingN2, n1)).isEqualTo(Answer.YIELD);
+    }
+
+    @Test
+    void frequentBusinessExceptionsRejectionsAndSnoozesLeaveNoMark() {
+        Random random = new Random(1);
+        for (int i = 0; i < 10_000; i++) {
+            run(1, any, random.nextBoolean() ? FAILED : SUCCEEDED, 0);
+            assertThat(ask(n1, n2)).isEqualTo(Answer.RUN);
+        }
+        run(99, any, Outcome.Failed.of(new AccessDeniedException("no")), 0);
+        run(99, any, Outcome.Failed.of(new SnoozeException(Duration.ZERO)), 0);
+        run(99, any, new Outcome.Snoozed(Duration.ZERO, "later"), 0);
+
+        assertThat(marksAfter(0, null)).isEqualTo(NodeMarks.NONE);
+    }
+
+    @Test
+    void anUnfitNodeIsTheLastResortAndGetsNoTrial() {
+        Node unfit = n2.withMarks(marksAfter(0, "it is broken"));
+        assertThat(ask(unfit, n1)).isEqualTo(Answer.YIELD);
+        now += 100 * SECOND;
+
+        assertThat(ask(unfit, n1)).isEqualTo(Answer.YIELD);
+        assertThat(ask(unfit)).isEqualTo(Answer.RUN);
+    }
+
+    @Test
+    void onlyLastingHangsOfAMasterTaskCauseAHandOver() {
+        run(99, master, FAILED, SECOND);
+        run(99, master, TIMED_OUT, SECOND / 2);
+        assertThat(marksAfter(0, null)).as("exceptions and queues").isEqualTo(NodeMarks.NONE);
+        for (int i = 0; i < 99; i++) {
+            verdict.recordRun(master, TIMED_OUT, SECOND);
+        }
+        assertThat(marksAfter(9, null)).as("one peak").isEqualTo(NodeMarks.NONE);
+        run(1, master, SUCCEEDED, 0);
+
+        run(5, master, TIMED_OUT, SECOND);
+
+        assertThat(marksAfter(0, null).handOver()).contains("n1", master.name(), "timeout of 1s");
+    }
+
+    @Test
+    void anUnfitNodeHandsOverAfterFiveSecondsAndRestsLongerEachTime() {
+        for (int rest : List.of(10, 20, 40, 80, 160, 300, 300)) {
+            marksAfter(0, "it is broken");
+            assertThat(marksAfter(4, "it is broken").handOver()).isNull();
+            assertThat(marksAfter(1, "it is broken").handOver()).contains("it is broken");
+
+            assertThat(marksAfter(rest - 1, null)).isEqualTo(new NodeMarks(false, null, Map.of(), null, true));
+            assertThat(marksAfter(1, null)).isEqualTo(NodeMarks.NONE);
+        }
+    }
+}
