@@ -346,7 +346,9 @@ class BadNodeTest {
         Desk desk = startTwoNodes("ha.topology=master-slave");
         assertThatThrownBy(() -> desk.read(true)).isInstanceOf(TaskTimeoutException.class);
 
-        awaitConcern("n2 is UNFIT", "desk.read");
+        await().atMost(TestNodes.TIMEOUT)
+                .until(() -> !report().failureDetection().findings().isEmpty());
+        awaitConcern("n2 is SUSPECT", "desk.read");
 
         assertThat(desk.read(false)).isEqualTo("n2");
     }

@@ -603,6 +603,9 @@ final class StatusEvaluator {
         String text = "is " + health.status() + (health.reason() == null ? "" : ": " + health.reason());
         input.failureDetection().findings().stream()
                 .filter(finding -> finding.node().equals(node.id()) && finding.kind() != Finding.Kind.STARTING)
+                // A stuck task is reported below.
+                .filter(finding ->
+                        !health.status().equals("SUSPECT") || finding.kind() != Finding.Kind.UNFIT || isMaster(node))
                 .forEach(finding -> reportFinding(node, finding));
         switch (health.status()) {
             case "UP", "RAMPING", "STARTING", "UNFIT", "FAILING" -> {}
@@ -622,7 +625,7 @@ final class StatusEvaluator {
 
     private void reportFinding(HaReport.MemberInfo node, Finding finding) {
         String advice = input.manualElection() && isMaster(node)
-                ? "Promote another node, or fix the cause. The master is not replaced automatically"
+                ? "Fix the cause. Promote another node if MASTER tasks are affected, because they stay on this node"
                 : "Check the node's log and fix the cause. The node returns by itself";
         concerns.add(new Concern(
                 Severity.WARNING,

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * @param unfit why the node should get no work, or null
  * @param failing how each task fails that keeps failing on the node, by task name
  * @param handOver why the node should give up its masterships, or null
- * @param resting whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
+ * @param backingOff whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
  */
 public record NodeMarks(
         boolean starting,
         @Nullable String unfit,
         Map<String, String> failing,
         @Nullable String handOver,
-        boolean resting) {
+        boolean backingOff) {
 
     public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false);
 
@@ -36,6 +36,6 @@ public record NodeMarks(
 
     /** Returns whether the node is only the last resort for a mastership that it does not hold yet. */
     public boolean avoidsMastership() {
-        return avoidsWork() || handOver != null || resting;
+        return avoidsWork() || handOver != null || backingOff;
     }
 }

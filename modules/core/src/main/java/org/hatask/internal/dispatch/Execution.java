@@ -482,16 +482,16 @@ final class Execution {
                 keys);
     }
 
-    /** Removes the excluded nodes. After an exception, also removes the tried nodes if a promising node remains, even a slow or busy one. */
+    /** Removes the excluded nodes. After an exception, also removes the tried nodes if a working one remains, even a slow or busy one. */
     private List<Node> suitable(List<Node> nodes) {
         List<Node> remaining = withoutExcluded(nodes);
-        return lastResult == CallResult.FAILED && hasPromisingNode(remaining)
+        return lastResult == CallResult.FAILED && hasUntriedWorkingNode(remaining)
                 ? without(remaining, attemptedNodes)
                 : remaining;
     }
 
     /** Returns whether the call has not tried one of the nodes, and the task has not just failed there. */
-    private boolean hasPromisingNode(List<Node> nodes) {
+    private boolean hasUntriedWorkingNode(List<Node> nodes) {
         Verdict verdict = environment.verdict();
         return alternatives(without(nodes, attemptedNodes))
                 .anyMatch(node -> verdict.isReachable(node) && !verdict.hasFailedLast(node, task));
@@ -919,7 +919,7 @@ final class Execution {
                 : RoleRouter.compatible(candidates(environment.view().get()), task);
         isPaidRetry = ask(node, nodes) == Verdict.Answer.RUN;
         if (isPaidRetry && withPause) {
-            if (!environment.budget().tryAcquire(hasPromisingNode(withoutExcluded(nodes)))) {
+            if (!environment.budget().tryAcquire(hasUntriedWorkingNode(withoutExcluded(nodes)))) {
                 failForExhaustedBudget(error);
                 return;
             }

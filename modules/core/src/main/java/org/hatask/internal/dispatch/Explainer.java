@@ -74,16 +74,20 @@ record Explainer(NodeChooser chooser, Verdict verdict, RetryBudget budget, LongS
                 : healthyNodes;
         eligibleNodes.stream()
                 .filter(node -> !chosenFrom.contains(node))
-                .forEach(node -> excluded.put(node.incarnation(), describeUnhealthy(node, task)));
+                .forEach(node -> excluded.put(
+                        node.incarnation(),
+                        usableNodes.contains(node) && !allowedNodes.contains(node)
+                                ? describeMark(node, task)
+                                : describeUnhealthy(node)));
         return chosenFrom;
     }
 
-    private String describeUnhealthy(Node node, TaskDefinition task) {
+    private String describeMark(Node node, TaskDefinition task) {
         String failure = verdict.failure(node, task);
-        String mark = failure == null ? verdict.unfitness(node) : "the task " + failure;
-        if (mark != null) {
-            return "the node is excluded: " + mark;
-        }
+        return "the node is excluded: " + (failure == null ? verdict.unfitness(node) : "the task " + failure);
+    }
+
+    private String describeUnhealthy(Node node) {
         NodeCondition condition = verdict.breakers().condition(node);
         return "the node is " + condition.status() + (condition.reason() == null ? "" : ": " + condition.reason());
     }

@@ -18,7 +18,6 @@ public enum Refusal {
     BAD_ARGUMENTS,
     /** The deadline passed before the attempt could start. */
     TOO_LATE,
-
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 

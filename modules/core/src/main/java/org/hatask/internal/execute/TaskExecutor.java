@@ -392,7 +392,11 @@ public final class TaskExecutor implements AutoCloseable {
                     .computeIfAbsent(runningAttempt.taskName(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
         }
-        runListener.finished(runningAttempt.details().task(), outcome, tookNanos);
+        TaskDefinition task = runningAttempt.details().task();
+        // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
+        boolean timedOut = outcome instanceof Outcome.Cancelled
+                && runningAttempt.remaining().compareTo(task.timeout().dividedBy(10)) < 0;
+        runListener.finished(task, timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome, tookNanos);
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);
     }
@@ -422,7 +426,6 @@ public final class TaskExecutor implements AutoCloseable {
         if (drainRefusal != null) {
             return drainRefusal;
         }
-
         if (runningAttempt.isOverdue(now)) {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }

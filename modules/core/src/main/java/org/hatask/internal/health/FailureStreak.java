@@ -28,11 +28,12 @@ final class FailureStreak {
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
-    /** For a schedule without retry, where a trial costs a run, and short pauses would make every run a trial. */
-    private static final Duration LONGEST_PAUSE_OF_SCHEDULE = Duration.ofMinutes(5);
+    /** For a rare task, the pauses grow to this many gaps between its attempts. Otherwise every attempt would be a trial. */
+    private static final int GAPS_PER_PAUSE = 10;
 
     private final boolean forMaster;
-    private final Duration longestPause;
+    private Duration longestPause = LONGEST_PAUSE;
+    private long longestGap;
     private long length;
 
     /** The average number of failures between two successes. A task that often fails needs a longer streak for a mark. */
@@ -43,17 +44,21 @@ final class FailureStreak {
     private @Nullable String reason;
     private Duration pause = FIRST_PAUSE;
     private @Nullable Long trialAt;
+    private long markedAt;
 
     FailureStreak(TaskDefinition task) {
         forMaster = task.role() == Role.MASTER;
-        longestPause =
-                task.hasSchedule() && task.retry().maxAttempts() == 1 ? LONGEST_PAUSE_OF_SCHEDULE : LONGEST_PAUSE;
     }
 
     /** Adds an outcome. An exception of a {@code MASTER} task ends the streak, because no other node can be compared. */
     synchronized void record(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
         if (outcome instanceof Outcome.Succeeded || (forMaster && outcome instanceof Outcome.Failed)) {
-            usualLength += (Math.min(length, failuresToMark()) - usualLength) * LEARNING_RATE;
+            boolean wasOutage = trialAt != null && now - markedAt >= FIRST_PAUSE.toNanos();
+            if (!wasOutage) {
+                usualLength += (Math.min(length, failuresToMark()) - usualLength) * LEARNING_RATE;
+            }
+            longestGap = 0;
+            longestPause = LONGEST_PAUSE;
             length = 0;
             lastOutcomeAt = now;
             reason = null;
@@ -77,9 +82,7 @@ final class FailureStreak {
      * first attempt of a streak must run for its whole timeout, because later ones queue behind the hanging attempts.
      */
     private boolean hasHung(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
-        // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
-        boolean timedOut = outcome instanceof Outcome.Cancelled
-                || (outcome instanceof Outcome.Unknown unknown && unknown.timedOut());
+        boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
         boolean ranWholeTimeout = tookNanos >= 0.9 * task.timeout().toNanos();
         return timedOut && (length > 0 || (ranWholeTimeout && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
     }
@@ -87,6 +90,8 @@ final class FailureStreak {
     private void addFailure(String how, long now) {
         if (length++ == 0) {
             firstFailureAt = now;
+        } else if (trialAt == null && lastOutcomeAt != null && !forMaster) {
+            scalePauses(now - lastOutcomeAt, now - firstFailureAt);
         }
         lastOutcomeAt = now;
         boolean isLong = forMaster
@@ -94,6 +99,21 @@ final class FailureStreak {
                 : length >= failuresToMark();
         if (isLong && reason == null) {
             reason = how;
+            startFirstPause(now);
+        }
+    }
+
+    /** Ignores the longest gap, because an idle period between two bursts does not make a task rare. */
+    private void scalePauses(long gap, long sumOfGaps) {
+        longestGap = Math.max(longestGap, gap);
+        Duration scaled = Duration.ofNanos((sumOfGaps - longestGap) / Math.max(1, length - 2) * GAPS_PER_PAUSE);
+        pause = Durations.max(FIRST_PAUSE, scaled.dividedBy(2));
+        longestPause = Durations.max(LONGEST_PAUSE, scaled);
+    }
+
+    private void startFirstPause(long now) {
+        if (trialAt == null) {
+            markedAt = now;
             trialAt = now + pause.toNanos();
         }
     }
@@ -117,10 +137,8 @@ final class FailureStreak {
 
     /** Returns whether the pause is over. If the mark comes from the member record, the first query starts the pause. */
     synchronized boolean isTrialDue(long now) {
-        if (trialAt == null) {
-            trialAt = now + pause.toNanos();
-        }
-        return now - trialAt >= 0;
+        startFirstPause(now);
+        return trialAt != null && now - trialAt >= 0;
     }
 
     synchronized void startTrial(long now) {

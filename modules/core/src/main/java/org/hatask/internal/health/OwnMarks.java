@@ -18,10 +18,10 @@ public final class OwnMarks {
     /** Outlasts a short dip, and lets the other nodes report a common cause first. */
     private static final Duration HAND_OVER_AFTER = Duration.ofSeconds(5);
 
-    private static final Duration FIRST_REST = Duration.ofSeconds(10);
-    private static final Duration LONGEST_REST = Duration.ofMinutes(5);
+    private static final Duration FIRST_BACKOFF = Duration.ofSeconds(10);
+    private static final Duration LONGEST_BACKOFF = Duration.ofMinutes(5);
 
-    /** After this time without a cause to hand over, the next rest is short again. */
+    /** After this time without a cause to hand over, the next backoff is short again. */
     private static final Duration CALM_PERIOD = Duration.ofMinutes(15);
 
     /** These limits keep the member record small. The node and its callers still act on the marks that are left out. */
@@ -33,7 +33,7 @@ public final class OwnMarks {
     private @Nullable Long unfitSince;
     private @Nullable Long lastCauseAt;
     private boolean hadCause;
-    private Duration rest = FIRST_REST;
+    private Duration backoff = FIRST_BACKOFF;
 
     public OwnMarks(Verdict verdict) {
         this.verdict = verdict;
@@ -64,28 +64,31 @@ public final class OwnMarks {
                 cause = "task " + task + " " + failure;
             }
         }
-        boolean resting = updateRest(cause != null, now);
+        boolean backingOff = updateBackoff(cause != null, now);
         boolean handsOver = cause != null
                 && view.members().stream()
+                        .filter(node -> node.mayBecomeMaster() && !node.marks().avoidsMastership())
                         .anyMatch(node -> !node.isSameProcessAs(view.self()) && verdict.isReachable(node));
         return new NodeMarks(
                 starting,
                 reason,
                 failing,
                 handsOver ? view.self().id() + " cannot do its work: " + cause : null,
-                resting);
+                backingOff);
     }
 
-    /** Doubles the rest for each new cause, and returns whether the node is resting. */
-    private boolean updateRest(boolean hasCause, long now) {
+    /** Doubles the backoff for each new cause, and returns whether the node is backing off. */
+    private boolean updateBackoff(boolean hasCause, long now) {
         if (hasCause && !hadCause) {
-            rest = hadCauseWithin(CALM_PERIOD, now) ? Durations.min(rest.plus(rest), LONGEST_REST) : FIRST_REST;
+            backoff = hadCauseWithin(CALM_PERIOD, now)
+                    ? Durations.min(backoff.plus(backoff), LONGEST_BACKOFF)
+                    : FIRST_BACKOFF;
         }
         hadCause = hasCause;
         if (hasCause) {
             lastCauseAt = now;
         }
-        return hadCauseWithin(rest, now);
+        return hadCauseWithin(backoff, now);
     }
 
     private boolean hadCauseWithin(Duration period, long now) {

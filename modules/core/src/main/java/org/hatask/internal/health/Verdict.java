@@ -92,9 +92,10 @@ public final class Verdict {
         streak(node, task).startTrial(nanoTime.getAsLong());
     }
 
-    /** Returns whether a retry may be left to the other node, because that node has no more marks than this one. */
+    /** Returns whether a retry may be left to the other node, because that node is reachable and has no more marks than this one. */
     public boolean mayLeaveRetryTo(Node other, TaskDefinition task) {
-        return countMarks(other, task) <= countMarks(view.get().self(), task);
+        return isReachable(other)
+                && countMarks(other, task) <= countMarks(view.get().self(), task);
     }
 
     /** Returns whether the last known attempt of the task on the node has failed. */
@@ -119,8 +120,13 @@ public final class Verdict {
             return null; // The usual case needs no clock.
         }
         long now = nanoTime.getAsLong();
-        boolean isFresh = isSelf(node) || streak.hasOutcomeWithin(RECORD_DELAY, now);
-        return isFresh && (published == null || !hasFailedLast) ? streak.mark(now) : published;
+        if (!isSelf(node) && !streak.hasOutcomeWithin(RECORD_DELAY, now)) {
+            return published;
+        }
+        if (!hasFailedLast) {
+            return null; // A recent success is newer than the record.
+        }
+        return published != null ? published : streak.mark(now);
     }
 
     /** Returns why the node is only the last resort for all tasks, or null. */

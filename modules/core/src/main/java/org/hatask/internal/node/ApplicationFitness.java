@@ -26,8 +26,8 @@ final class ApplicationFitness implements ApplicationListener<AvailabilityChange
     private static final Logger log = LoggerFactory.getLogger(ApplicationFitness.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
 
-    /** An indicator on a lost mount never returns. */
-    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(10);
+    /** An indicator on a lost mount never returns. One that waits for a busy connection pool returns within 30s. */
+    private static final Duration POLL_TIMEOUT = Duration.ofSeconds(45);
 
     /** These indicators reflect HA Task's own state. */
     private static final Set<String> IGNORED_INDICATORS = Set.of("readinessState", "ha");

@@ -32,6 +32,9 @@ public final class MarkPublisher {
     /** Limits the writes of a mark that keeps changing, because every member reads each write. */
     private static final Duration WRITE_PAUSE = Duration.ofSeconds(1);
 
+    /** A longer startup is reported as a problem, because a runner may never return. */
+    private static final Duration LONG_STARTUP = Duration.ofMinutes(2);
+
     private final Engine engine;
     private final Verdict verdict;
     private final ConfigurableApplicationContext context;
@@ -40,6 +43,7 @@ public final class MarkPublisher {
     private final List<Consumer<List<Finding>>> listeners = new ArrayList<>();
     private boolean started;
     private long nextWriteAt = System.nanoTime();
+    private long nextRefreshAt = nextWriteAt;
     private List<Finding> findings = List.of();
 
     MarkPublisher(Engine engine, Verdict verdict, ConfigurableApplicationContext context) {
@@ -72,12 +76,13 @@ public final class MarkPublisher {
         NodeMarks after = marks.next(
                 view, engine.tasks().all(), fitness.isStarting(), stuck != null ? stuck : fitness.problem(now), now);
         boolean isStartupStep = before.starting() != after.starting();
-        if (isStartupStep || now - nextWriteAt >= 0) {
-            if (!after.equals(before)) {
-                nextWriteAt = isStartupStep ? now : now + WRITE_PAUSE.toNanos();
-                engine.cluster().state().updateSelf(self -> self.withMarks(after));
-                engine.cluster().membership().publishSelf();
-            }
+        if (!after.equals(before) && (isStartupStep || now - nextWriteAt >= 0)) {
+            nextWriteAt = isStartupStep ? now : now + WRITE_PAUSE.toNanos();
+            engine.cluster().state().updateSelf(self -> self.withMarks(after));
+            engine.cluster().membership().publishSelf();
+        }
+        if (now - nextRefreshAt >= 0) {
+            nextRefreshAt = now + WRITE_PAUSE.toNanos();
             refreshFindings();
         }
     }
@@ -106,7 +111,7 @@ public final class MarkPublisher {
         after.stream()
                 .filter(finding -> !before.contains(finding))
                 .forEach(finding -> log.warn(
-                        "Node {} is {}: {}. Healthy nodes take over the work that they may run."
+                        "Node {} is {}: {}. It gets this work only if no healthy node can take it."
                                 + " Fix the cause, and the node returns by itself",
                         finding.node(),
                         finding.kind(),
@@ -134,13 +139,14 @@ public final class MarkPublisher {
         List<Finding> found = new ArrayList<>();
         String unfit = verdict.unfitness(node);
         if (unfit != null) {
-            found.add(finding(
-                    node, node.marks().unfit() == null ? Finding.Kind.STARTING : Finding.Kind.UNFIT, null, unfit));
+            boolean isStarting = node.marks().unfit() == null
+                    && node.startedAt().plus(LONG_STARTUP).isAfter(Instant.now());
+            found.add(finding(node, isStarting ? Finding.Kind.STARTING : Finding.Kind.UNFIT, null, unfit));
         }
         node.marks().failing().forEach((name, how) -> {
             if (engine.tasks()
                     .find(name)
-                    .filter(task -> pointsToNode(task, node, view))
+                    .filter(task -> isNodeAtFault(task, node, view))
                     .isPresent()) {
                 found.add(finding(node, Finding.Kind.FAILING, name, "task " + name + " " + how));
             }
@@ -149,7 +155,7 @@ public final class MarkPublisher {
     }
 
     /** Returns whether a failing task is evidence against the node, which it is not if the task fails everywhere. */
-    private boolean pointsToNode(TaskDefinition task, Node node, ClusterView view) {
+    private boolean isNodeAtFault(TaskDefinition task, Node node, ClusterView view) {
         if (task.role() == Role.MASTER) {
             return true;
         }
@@ -161,8 +167,9 @@ public final class MarkPublisher {
 
     private Finding finding(Node node, Finding.Kind kind, @Nullable String task, String reason) {
         return findings.stream()
-                .filter(known ->
-                        known.node().equals(node.id()) && known.reason().equals(reason))
+                .filter(known -> known.node().equals(node.id())
+                        && known.kind() == kind
+                        && known.reason().equals(reason))
                 .findFirst()
                 .orElseGet(() -> new Finding(node.id(), kind, task, reason, Instant.now()));
     }

@@ -112,6 +112,19 @@ class VerdictTest {
     }
 
     @Test
+    void anHourlyTaskStaysExcludedAndOutagesDoNotRaiseTheThreshold() {
+        long hour = 3600 * SECOND;
+        for (int outage = 0; outage < 3; outage++) {
+            run(10, any, FAILED, hour);
+            now += 4 * hour;
+            assertThat(ask(n1, n2)).isEqualTo(Answer.YIELD);
+            now += hour;
+            assertThat(ask(n1, n2)).isEqualTo(Answer.TRIAL);
+            run(1, any, SUCCEEDED, 0);
+        }
+    }
+
+    @Test
     void aCallerDoesNotWaitForTheMemberRecord() {
         for (int i = 0; i < 10; i++) {
             verdict.recordCall(n2, any, FAILED, 0);

@@ -162,7 +162,8 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /**
      * Returns whether this node must delay the creation of its candidate record. An appointed node never waits. Any other node waits
      * during its backoff, unless there is no other candidate. A node that has just started also waits while there is a master, because its
-     * startup may still fail. So does a node on which a {@code @MasterOnly} bean keeps failing or that is marked as unfit, because that node is no better master.
+     * startup may still fail. So does a node on which a {@code @MasterOnly} bean keeps failing or that is marked as unfit,
+     * because that node is no better master.
      */
     private boolean shouldWait() {
         OperatorCommands.Appointment appointment = state.view().commands().appointment();

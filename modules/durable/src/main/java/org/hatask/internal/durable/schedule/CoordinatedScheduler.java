@@ -141,7 +141,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
         if (after.storedBy().stream().filter(records::isLive).count() == 0) {
             after = after.declare(task, self(), records::isLive, now);
         }
-        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task) && isPreferred(task, after, now)) {
+        if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task) && tryTakeRun(task, after, now)) {
             after = after.claim(self().incarnation(), now);
         }
         if (self().incarnation().equals(before.owner()) && after.run() != null) {
@@ -241,7 +241,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     }
 
     /** Returns false if the verdict excludes this node, or if another node should make the retry of this node's attempt. */
-    private boolean isPreferred(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
+    private boolean tryTakeRun(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
         List<Node> others = dependencies
                 .alternatives(task)
                 .filter(node -> schedule.declarations().hasNode(Set.of(node.incarnation())))
@@ -252,7 +252,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 && Objects.equals(run, leftRuns.get(task))
                 && now.isBefore(schedule.dueAt().plus(LEAVE_TO_OTHERS))
                 && others.stream().anyMatch(node -> dependencies.verdict().mayLeaveRetryTo(node, task));
-        return !leavesRetry && dependencies.takesAttempt(task, failures, others.stream());
+        return !leavesRetry && dependencies.tryTakeAttempt(task, failures, others.stream());
     }
 
     private void noteDuration(TaskDefinition task, @Nullable CoordinatedSchedule earlier, CoordinatedSchedule current) {

@@ -186,7 +186,7 @@ public final class AttemptRunner {
             finish(claimed, this::releaseNow);
         } else if (!hasRole
                 || !admits(task)
-                || !dependencies.takesAttempt(task, claimed.record().failures(), dependencies.alternatives(task))) {
+                || !dependencies.tryTakeAttempt(task, claimed.record().failures(), dependencies.alternatives(task))) {
             finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else {
             execute(claimed, epoch);

@@ -73,14 +73,14 @@ public record DurableDependencies(
     /**
      * Returns whether this node should start a stored task, and uses up a trial if one is due.
      *
-     * @param failures how many attempts have failed. A retry is no trial, because it may be the last attempt
+     * @param failures how many attempts have failed. The last retry is no trial
      */
-    public boolean takesAttempt(TaskDefinition task, int failures, Stream<Node> alternatives) {
+    public boolean tryTakeAttempt(TaskDefinition task, int failures, Stream<Node> alternatives) {
         Node self = cluster.view().self();
         Verdict.Answer answer = verdict.ask(self, task, alternatives);
         if (answer == Verdict.Answer.TRIAL) {
             verdict.startTrial(self, task);
-            return failures == 0;
+            return failures == 0 || failures + 1 < task.retry().maxAttempts();
         }
         return answer == Verdict.Answer.RUN;
     }
