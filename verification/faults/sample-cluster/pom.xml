@@ -31,11 +31,6 @@
       <artifactId>spring-boot-starter-test</artifactId>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.mariadb.jdbc</groupId>
-      <artifactId>mariadb-java-client</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -45,16 +40,10 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <!-- These tests print figures that are worth reading. -->
+          <!-- Shows the drill's report, and the logs of the nodes after a failure. -->
           <redirectTestOutputToFile>false</redirectTestOutputToFile>
-          <!-- Makes the same classes run side by side on every machine. -->
-          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <sample.jar>${project.basedir}/../../../sample-app/target/sample-app.jar</sample.jar>
-            <!-- A cluster is idle half of the time, so two classes run at once. -->
-            <junit.jupiter.execution.parallel.mode.classes.default>concurrent</junit.jupiter.execution.parallel.mode.classes.default>
-            <junit.jupiter.execution.parallel.config.fixed.parallelism>2</junit.jupiter.execution.parallel.config.fixed.parallelism>
-            <junit.jupiter.execution.parallel.config.fixed.max-pool-size>2</junit.jupiter.execution.parallel.config.fixed.max-pool-size>
           </systemPropertyVariables>
         </configuration>
       </plugin>

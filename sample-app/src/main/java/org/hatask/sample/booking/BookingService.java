@@ -1,7 +1,5 @@
 package org.hatask.sample.booking;
 
-import java.util.Optional;
-import java.util.OptionalLong;
 import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.Retry;
@@ -10,7 +8,6 @@ import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
-import org.hatask.spi.JdbcFence;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -50,7 +47,7 @@ public class BookingService {
             timeout = "15s",
             retry = @Retry(maxAttempts = 5, noRetryFor = DuplicateReferenceException.class))
     public Trade book(@TaskKey String account, TradeOrder order) throws DuplicateReferenceException {
-        startAsMaster("book", order.reference());
+        TaskContext.find().ifPresent(TaskContext::checkMaster);
         return ledger.book(account, order, node.id());
     }
 
@@ -58,7 +55,7 @@ public class BookingService {
     @Scheduled(fixedDelayString = "${desk.settle-every:2s}")
     @HaTask(name = "settle", role = Role.MASTER, timeout = "15s")
     public Settlement settle() {
-        startAsMaster("settle", "-");
+        TaskContext.find().ifPresent(TaskContext::checkMaster);
         Settlement settlement = ledger.settle(properties.settleAfter(), node.id());
         if (settlement.settled() > 0) {
             log.info("Settled {} trades in epoch {}", settlement.settled(), settlement.epoch());
@@ -69,14 +66,5 @@ public class BookingService {
     @HaTask(name = "report", role = Role.WORKER, timeout = "15s", retry = @Retry(maxAttempts = 3))
     public Report report() {
         return ledger.report(node.id());
-    }
-
-    /** Logs the attempt, then checks the mastership. The process tests parse this log line. */
-    private void startAsMaster(String task, String reference) {
-        Optional<TaskContext> context = TaskContext.find();
-        long epoch =
-                context.map(TaskContext::epoch).orElse(OptionalLong.empty()).orElse(JdbcFence.NO_CLUSTER);
-        log.debug("Attempt of {} {} starts in epoch {}", task, reference, epoch);
-        context.ifPresent(TaskContext::checkMaster);
     }
 }

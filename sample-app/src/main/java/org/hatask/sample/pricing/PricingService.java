@@ -5,7 +5,6 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.stereotype.Service;
 
 /** Prices contracts. The computation has no side effects, so it can run on any node and be retried. */
@@ -14,12 +13,10 @@ public class PricingService {
 
     private final DeskProperties properties;
     private final ThisNode node;
-    private final ObjectProvider<Faults> faults;
 
-    PricingService(DeskProperties properties, ThisNode node, ObjectProvider<Faults> faults) {
+    PricingService(DeskProperties properties, ThisNode node) {
         this.properties = properties;
         this.node = node;
-        this.faults = faults;
     }
 
     @HaTask(
@@ -28,7 +25,6 @@ public class PricingService {
             timeout = "10s",
             retry = @Retry(maxAttempts = 3, delay = "50ms", noRetryFor = IllegalArgumentException.class))
     public Valuation price(OptionContract contract) {
-        faults.ifAvailable(Faults::apply);
         return Lattice.value(contract, properties.latticeSteps(), node.id());
     }
 }

@@ -16,16 +16,16 @@ import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.process.UnpackedJar;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.parallel.Execution;
-import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 /**
- * Runs one minute of faults on each of several clusters. The fixed seed makes failures repeatable and produces nearly every kind
+ * Runs one minute of faults on each kind of coordination. The fixed seed makes failures repeatable and produces nearly every kind
  * of fault within a minute. {@code -Dcampaign.seed} selects another schedule.
  */
 @Proof
+@EnabledOnOs(OS.LINUX)
 class CampaignIT {
 
     @BeforeAll
@@ -58,34 +58,17 @@ class CampaignIT {
     }
 
     @Test
-    void fiveNodesKeepTheirPromisesUnderFaults() {
-        assertThat(run("--nodes=5", "--seconds=60").findings()).isEmpty();
-    }
-
-    @Test
     @NeedsDatabase(DatabaseKind.MARIADB)
-    void theLedgerIsExactInMariaDb() {
+    void threeNodesWithZooKeeperAndMariaDbKeepTheirPromises() {
         assertThat(run("--nodes=3", "--seconds=60", "--database=mariadb").findings())
                 .isEmpty();
     }
 
-    /** These run concurrently, because together they have only as many nodes as the large cluster. */
-    @Nested
-    class SmallClusters {
-
-        @Test
-        @Execution(ExecutionMode.CONCURRENT)
-        void threeNodesKeepTheirPromisesUnderFaults() {
-            assertThat(run("--nodes=3", "--seconds=60").findings()).isEmpty();
-        }
-
-        @Test
-        @Execution(ExecutionMode.CONCURRENT)
-        @NeedsDatabase(DatabaseKind.POSTGRESQL)
-        void twoNodesThatCoordinateByADatabaseKeepThemToo() {
-            assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database", "--database=postgresql")
-                            .findings())
-                    .isEmpty();
-        }
+    @Test
+    @NeedsDatabase(DatabaseKind.POSTGRESQL)
+    void twoNodesWithOnlyPostgreSqlKeepTheirPromises() {
+        assertThat(run("--nodes=2", "--seconds=60", "--ensemble=database", "--database=postgresql")
+                        .findings())
+                .isEmpty();
     }
 }

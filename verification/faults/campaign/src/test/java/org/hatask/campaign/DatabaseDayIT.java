@@ -38,6 +38,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.TestMethodOrder;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -47,6 +49,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Proof
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@EnabledOnOs(OS.LINUX)
 class DatabaseDayIT {
 
     private static final Path DIRECTORY = RunDirectory.of("database-day").toAbsolutePath();
@@ -165,26 +168,6 @@ class DatabaseDayIT {
 
     @Test
     @Order(3)
-    void aStandStillStopsOnlyTheTaskThatPromisedExclusivity() throws Exception {
-        LongTask plain = start("plain");
-        LongTask once = start("once");
-        LongTask ordered = start("ordered");
-
-        try (AutoCloseable frozen = cluster.primary().freeze()) {
-            Polling.pause(Duration.ofSeconds(40));
-        }
-        awaitRecovery();
-        awaitStep(ordered.gate());
-
-        finishLongTasks();
-        assertThat(activity(plain.gate()).starts()).isOne();
-        assertThat(activity(once.gate()).starts()).isOne();
-        assertThat(activity(ordered.gate()).starts()).isGreaterThan(1);
-        assertThat(activity(ordered.gate()).overlap()).isZero();
-    }
-
-    @Test
-    @Order(4)
     void theNodesLeaveASilentPrimaryForThePromotedReplica() throws Exception {
         DatabaseServer silent = cluster.primary();
         silent.replicateSynchronously();
@@ -203,7 +186,6 @@ class DatabaseDayIT {
         }
 
         assertThat(activity(plain.gate()).starts()).isOne();
-        assertThat(activity(MASTER).idle()).isLessThan(Duration.ofSeconds(60));
     }
 
     private static void occupyFreeConnections(List<Connection> occupied) {

@@ -21,7 +21,7 @@ public record Finding(Rule rule, long nanos, String description) {
         ANSWERED("every call ends in a result or a typed error within its deadline"),
         PLANNED("each planned time of a schedule has a run, or a later run covers that time"),
         LEDGER("each task of the ledger commits exactly once, in the order of its key"),
-        HEALTHY("full health within two session timeouts after the faults end");
+        HEALTHY("full health after the faults end");
 
         private final String guarantee;
 

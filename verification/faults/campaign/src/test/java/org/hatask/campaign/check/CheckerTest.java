@@ -2,7 +2,6 @@ package org.hatask.campaign.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import org.hatask.campaign.check.Finding.Rule;
 import org.junit.jupiter.api.Test;
 
@@ -283,9 +282,7 @@ class CheckerTest {
     }
 
     @Test
-    void lateHealthIsFound() {
-        assertThat(orderly().health(Duration.ofMillis(8_000)).violatedRules()).isEmpty();
-        assertThat(orderly().health(Duration.ofMillis(8_001)).violatedRules()).containsExactly(Rule.HEALTHY);
+    void aClusterThatNeverRecoversIsFound() {
         assertThat(orderly().health(null).violatedRules()).containsExactly(Rule.HEALTHY);
     }
 

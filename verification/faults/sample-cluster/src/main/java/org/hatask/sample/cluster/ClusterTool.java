@@ -124,7 +124,7 @@ public final class ClusterTool {
             properties.add("--ha.coordination.session-timeout=" + session);
         }
         if (option("coordination", "zookeeper").equals("jdbc")) {
-            return DeskCluster.withDatabase(directory, ports, Ports.NODES, configured, i -> properties);
+            return DeskCluster.withDatabase(directory, ports, configured, properties);
         }
         return DeskCluster.withEmbeddedQuorum(directory, ports, configured, properties);
     }

@@ -88,27 +88,6 @@ final class DeskClient {
         return tryGet(node, "/actuator/ha").filter(Response::isOk).map(Response::body);
     }
 
-    /**
-     * Injects a fault into a node that was started with {@code desk.faults=true}.
-     *
-     * @param fault {@code delay?time=2s}, {@code failure} or {@code hang}
-     */
-    void injectFault(URI node, String fault) throws IOException {
-        requireNoContent(send(request(node, "/faults/price/" + fault, timeout)
-                .POST(HttpRequest.BodyPublishers.noBody())
-                .build()));
-    }
-
-    void clearFault(URI node) throws IOException {
-        requireNoContent(send(request(node, "/faults/price", timeout).DELETE().build()));
-    }
-
-    private static void requireNoContent(Response response) throws IOException {
-        if (response.status() != 204) {
-            throw new IOException("The node responded with " + response.status() + " " + response.body());
-        }
-    }
-
     /** Requests the health with this client's full timeout. {@link #isHealthy} gives up after a few seconds. */
     Response health(URI node) throws IOException {
         return send(request(node, "/actuator/health", timeout).GET().build());

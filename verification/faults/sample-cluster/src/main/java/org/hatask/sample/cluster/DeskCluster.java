@@ -10,7 +10,6 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.sample.cluster.Rotation.Target;
-import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
 import org.springframework.util.FileSystemUtils;
 
@@ -35,7 +34,6 @@ final class DeskCluster implements AutoCloseable {
     private DeskCluster(
             Path directory,
             Ports ports,
-            int size,
             Database configured,
             NodeProcess.Program program,
             IntFunction<List<String>> nodeProperties) {
@@ -44,7 +42,7 @@ final class DeskCluster implements AutoCloseable {
         DeskClient client = new DeskClient(Duration.ofSeconds(2));
         this.h2 = configured == null ? new H2Process(directory, ports.database()) : null;
         this.database = configured == null ? h2.database() : configured;
-        this.nodes = IntStream.range(0, size)
+        this.nodes = IntStream.range(0, Ports.NODES)
                 .mapToObj(i -> {
                     List<String> properties = new ArrayList<>(nodeProperties.apply(i));
                     if (h2 != null) {
@@ -66,7 +64,7 @@ final class DeskCluster implements AutoCloseable {
                 .mapToObj(i -> id(i) + "@127.0.0.1:" + ports.zooKeeperClient(i) + ":" + ports.zooKeeperPeer(i) + ":"
                         + ports.zooKeeperElection(i))
                 .collect(Collectors.joining(","));
-        return new DeskCluster(directory, ports, Ports.NODES, configured, NodeProcess.Program.DESK, i -> {
+        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, i -> {
             List<String> all = new ArrayList<>(properties);
             all.add("--ha.zookeeper.embedded.ensemble=" + ensemble);
             all.add("--ha.zookeeper.embedded.data-dir=" + directory.resolve(id(i)));
@@ -74,24 +72,10 @@ final class DeskCluster implements AutoCloseable {
         });
     }
 
-    /** Creates a cluster that uses an external ZooKeeper. */
-    static DeskCluster withZooKeeper(Path directory, Ports ports, String connectString, List<String> properties) {
-        return withZooKeeper(directory, ports, connectString, null, NodeProcess.Program.DESK, properties);
-    }
-
-    /**
-     * Creates a cluster of any application that uses an external ZooKeeper.
-     *
-     * @param configured the database that the properties name, or null to start an H2 server
-     */
+    /** Creates a cluster of any application that uses an external ZooKeeper and an H2 server. */
     static DeskCluster withZooKeeper(
-            Path directory,
-            Ports ports,
-            String connectString,
-            Database configured,
-            NodeProcess.Program program,
-            List<String> properties) {
-        return new DeskCluster(directory, ports, Ports.NODES, configured, program, i -> {
+            Path directory, Ports ports, String connectString, NodeProcess.Program program, List<String> properties) {
+        return new DeskCluster(directory, ports, null, program, i -> {
             List<String> all = new ArrayList<>(properties);
             all.add("--ha.zookeeper.connect-string=" + connectString);
             return all;
@@ -101,14 +85,12 @@ final class DeskCluster implements AutoCloseable {
     /**
      * Creates a cluster that coordinates through its database.
      *
-     * @param size the number of nodes
-     * @param configured the database that the properties or the environment name, or null to start an H2 server
-     * @param properties returns the properties of the node with the given index
+     * @param configured the database that the nodes' environment names, or null to start an H2 server
+     * @param properties additional properties for every node
      */
-    static DeskCluster withDatabase(
-            Path directory, Ports ports, int size, Database configured, IntFunction<List<String>> properties) {
-        return new DeskCluster(directory, ports, size, configured, NodeProcess.Program.DESK, i -> {
-            List<String> all = new ArrayList<>(properties.apply(i));
+    static DeskCluster withDatabase(Path directory, Ports ports, Database configured, List<String> properties) {
+        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, i -> {
+            List<String> all = new ArrayList<>(properties);
             all.add("--ha.coordination.type=jdbc");
             return all;
         });
@@ -137,12 +119,6 @@ final class DeskCluster implements AutoCloseable {
                 .filter(node -> node.id().equals(id))
                 .findFirst()
                 .orElseThrow(() -> new ClusterException("The cluster has no node " + id));
-    }
-
-    /** Returns whether the node hosts the leader of the embedded ZooKeeper quorum. */
-    boolean leadsQuorum(NodeProcess node) {
-        // Only the leader listens on its peer port.
-        return FreePorts.isTaken(ports.zooKeeperPeer(nodes.indexOf(node)));
     }
 
     List<Target> targets() {

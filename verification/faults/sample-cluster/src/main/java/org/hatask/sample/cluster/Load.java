@@ -88,7 +88,6 @@ final class Load implements AutoCloseable {
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
     private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
     private volatile boolean stopped;
-    private volatile Duration extraDelay = Duration.ZERO;
 
     Load(Rotation rotation, DeskClient client, List<String> contracts) {
         this.rotation = rotation;
@@ -110,7 +109,7 @@ final class Load implements AutoCloseable {
                     .iterator();
             start("price-" + i, () -> {
                 price(home, next.next());
-                Polling.pause(pause.plus(extraDelay));
+                Polling.pause(pause);
             });
         }
         return this;
@@ -126,15 +125,10 @@ final class Load implements AutoCloseable {
             int home = i;
             start("book-" + i, () -> {
                 book(home);
-                Polling.pause(pause.plus(extraDelay));
+                Polling.pause(pause);
             });
         }
         return this;
-    }
-
-    /** Lengthens the pause between two calls of each caller. */
-    void extraDelay(Duration delay) {
-        extraDelay = delay;
     }
 
     /** Stops the callers and waits for their current calls. */

@@ -26,13 +26,7 @@ final class MasterMonitor implements AutoCloseable {
      * @param since when the mastership started, according to the master
      * @param at when the report was received
      */
-    record Observation(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {
-
-        /** Returns the start of the mastership, without the polling delay if the master reported the time. */
-        Instant began() {
-            return since.orElse(at);
-        }
-    }
+    record Observation(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {}
 
     private record View(Instant asked, Instant at, Optional<Observation> master, JsonNode body) {}
 

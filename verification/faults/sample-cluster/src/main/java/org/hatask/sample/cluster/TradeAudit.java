@@ -4,8 +4,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Instant;
-import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,7 +18,7 @@ import java.util.TreeSet;
 final class TradeAudit {
 
     /** A row of the table {@code trade}. */
-    record Row(String account, long number, String reference, long epoch, String node, Instant bookedAt) {
+    record Row(String account, long number, String reference, long epoch, String node) {
 
         /** Returns the account and the number, such as ACC-1/17. */
         String name() {
@@ -38,8 +36,8 @@ final class TradeAudit {
         List<Row> rows = new ArrayList<>();
         try (Connection connection = database.connect();
                 Statement statement = connection.createStatement();
-                ResultSet result = statement.executeQuery(
-                        "SELECT account, trade_number, reference, epoch, node, booked_at FROM trade"
+                ResultSet result =
+                        statement.executeQuery("SELECT account, trade_number, reference, epoch, node FROM trade"
                                 + " ORDER BY account, trade_number")) {
             while (result.next()) {
                 rows.add(new Row(
@@ -47,8 +45,7 @@ final class TradeAudit {
                         result.getLong(2),
                         result.getString(3),
                         result.getLong(4),
-                        result.getString(5),
-                        result.getObject(6, OffsetDateTime.class).toInstant()));
+                        result.getString(5)));
             }
         } catch (SQLException e) {
             throw new ClusterException("Cannot read the trades: " + e.getMessage());

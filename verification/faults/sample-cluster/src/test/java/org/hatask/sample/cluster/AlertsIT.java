@@ -2,7 +2,6 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.sql.Connection;
@@ -19,14 +18,18 @@ import org.hatask.support.Polling;
 import org.hatask.support.Proof;
 import org.hatask.support.console.Browser;
 import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.Programs;
 import org.hatask.trouble.TroubleNode;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.function.Executable;
 
 /** Triggers each documented alert with real nodes and a real Prometheus, and checks the console. */
 @Timeout(600)
 @Proof
+@EnabledOnOs(OS.LINUX)
 class AlertsIT extends ProcessTest {
 
     private final DeskClient client = new DeskClient(TIMEOUT);
@@ -39,13 +42,10 @@ class AlertsIT extends ProcessTest {
 
     @Test
     void eachAlertFiresForWhatItStandsFor() throws Throwable {
-        assumeTrue(
-                Browser.isAvailable() && Prometheus.isThere(), "there is no Chromium or no Prometheus on this machine");
+        Programs.assumeInstalled("prometheus");
         startCluster(
                 Duration.ofSeconds(6),
-                TIMEOUT,
                 program(TroubleNode.class),
-                null,
                 "--ha.console.enabled=true",
                 "--management.endpoint.ha.access=unrestricted",
                 "--ha.executor.threads=2",

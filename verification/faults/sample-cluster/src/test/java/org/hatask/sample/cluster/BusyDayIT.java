@@ -2,7 +2,6 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.net.http.HttpClient;
@@ -30,6 +29,8 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -39,6 +40,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Proof
 @Timeout(900)
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@EnabledOnOs(OS.LINUX)
 class BusyDayIT extends ProcessTest {
 
     private static final int EXPORTS = 32;
@@ -61,7 +63,6 @@ class BusyDayIT extends ProcessTest {
 
     @Test
     void theMasterStaysEveryTaskStartsOnceAndNoRequestFails() throws Exception {
-        assumeTrue(Browser.isAvailable(), "There is no Chromium on this machine");
         DatabaseServer server = open(DatabaseServer.postgreSql());
         jdbc = new JdbcTemplate(server.dataSource(""));
         jdbc.execute("CREATE TABLE effect (kind TEXT)");

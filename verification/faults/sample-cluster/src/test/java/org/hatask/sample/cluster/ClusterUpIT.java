@@ -10,13 +10,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(600)
-@Isolated("nodes that start from the fat jar need all processors")
+@Proof
+@EnabledOnOs(OS.LINUX)
 class ClusterUpIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(300);

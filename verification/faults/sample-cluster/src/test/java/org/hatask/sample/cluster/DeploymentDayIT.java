@@ -26,6 +26,8 @@ import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.springframework.jdbc.core.JdbcTemplate;
 
 /**
@@ -35,6 +37,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 @Proof
 @Timeout(900)
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
+@EnabledOnOs(OS.LINUX)
 class DeploymentDayIT extends ProcessTest {
 
     private static final Duration GRACE_PERIOD = Duration.ofSeconds(30);

@@ -5,15 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.parallel.Isolated;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
 @Timeout(420)
-@Proof
-@Isolated("the drill uses the default session timeout, which a second cluster on the same processors could exceed")
+@Extended
+@EnabledOnOs(OS.LINUX)
 class DrillIT {
 
     @Test

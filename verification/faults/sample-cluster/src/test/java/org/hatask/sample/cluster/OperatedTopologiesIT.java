@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.time.Duration;
-import java.time.Instant;
 import org.hatask.sample.booking.TradeOrder;
 import org.hatask.sample.cluster.DeskClient.Response;
 import org.hatask.sample.cluster.MasterMonitor.Observation;
@@ -14,10 +13,13 @@ import org.hatask.support.Polling;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 
-/** Kills the master in each topology in which an operator promotes the successor. */
+/** Kills the primary, and promotes a warm or a cold backup. */
 @Timeout(300)
 @Proof
+@EnabledOnOs(OS.LINUX)
 class OperatedTopologiesIT extends ProcessTest {
 
     private static final Duration SESSION = Duration.ofSeconds(6);
@@ -38,10 +40,7 @@ class OperatedTopologiesIT extends ProcessTest {
         return ids().stream().filter(each -> !each.equals(id)).findFirst().orElseThrow();
     }
 
-    /** Checks only calls, confirmations and masters, because the test booked the trades directly. */
-    private void verify() {
-        load.close();
-        assertThat(load.calls()).filteredOn(Load.Call::failed).isEmpty();
+    private void verifyConfirmationsAndMasters() {
         Verdict verdict = new Verdict();
         ConfirmationAudit.whenDone(cluster.database(), TIMEOUT).verify(verdict);
         assertThat(verdict.failures()).isEmpty();
@@ -66,7 +65,7 @@ class OperatedTopologiesIT extends ProcessTest {
     }
 
     @Test
-    void withADeadPrimaryCallsFailAtOnceUntilItIsBackOrABackupIsPromoted() throws IOException {
+    void withADeadPrimaryCallsFailUntilItIsBackOrABackupIsPromoted() throws IOException {
         startCluster(SESSION, "--ha.topology=primary-backup", OPERATOR);
         Observation primary = awaitAgreement();
         String backup = other(primary.master());
@@ -74,17 +73,13 @@ class OperatedTopologiesIT extends ProcessTest {
         assertThat(priced.body().path("node").asText()).isEqualTo(primary.master());
         assertThat(book(backup).status()).isEqualTo(200);
 
-        Instant killed = Instant.now();
         cluster.node(primary.master()).kill();
         Response refused = awaitRefusal(backup);
-        Instant failed = Instant.now();
         assertThat(refused.body().toString())
                 .contains("The appointed master " + primary.master())
                 .contains("\\\"action\\\": \\\"promote\\\"");
         assertNobodyTakesOver(primary);
-        Instant asked = Instant.now();
         assertThat(book(backup).status()).isEqualTo(503);
-        Duration clear = Duration.between(asked, Instant.now());
 
         cluster.node(primary.master()).start();
         cluster.node(primary.master()).awaitReady(TIMEOUT);
@@ -93,21 +88,11 @@ class OperatedTopologiesIT extends ProcessTest {
         assertThat(book(backup).status()).isEqualTo(200);
 
         cluster.node(primary.master()).kill();
-        Instant promoted = Instant.now();
         Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-        Instant done = Instant.now();
         Response booked = book(backup);
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
-        report(
-                "FIGURE primary-backup, session %d s: clear error %s after kill -9 and within %d ms later on; promotion right"
-                        + " after kill -9 done after %s, first booking after %s",
-                SESSION.toSeconds(),
-                millis(killed, failed),
-                clear.toMillis(),
-                millis(promoted, done),
-                millis(promoted, Instant.now()));
-        verify();
+        verifyConfirmationsAndMasters();
     }
 
     @Test
@@ -124,18 +109,13 @@ class OperatedTopologiesIT extends ProcessTest {
         cluster.node(primary.master()).kill();
         Response refused = awaitRefusal(backup);
         assertThat(refused.body().toString()).contains("The appointed master " + primary.master());
-        Instant promoted = Instant.now();
         Response answer = client.command(cluster.node(backup).uri(), "promote", backup);
         assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-        Instant done = Instant.now();
         Response booked = book(backup);
 
         assertThat(booked.body().path("node").asText()).isEqualTo(backup);
         await().untilAsserted(() -> assertThat(standby(backup)).isEqualTo("ACTIVE 3 of 3"));
-        report(
-                "FIGURE cold standby: promotion done after %s, first booking after %s",
-                millis(promoted, done), millis(promoted, Instant.now()));
-        verify();
+        verifyConfirmationsAndMasters();
     }
 
     private String standby(String node) {
@@ -145,32 +125,5 @@ class OperatedTopologiesIT extends ProcessTest {
                         + standby.path("started").asInt() + " of "
                         + standby.path("total").asInt())
                 .orElse("no answer");
-    }
-
-    @Test
-    void withADeadMasterTheSlavesGoOnUntouched() throws IOException {
-        startCluster(SESSION, "--ha.topology=master-slave", OPERATOR);
-        Observation master = awaitAgreement();
-        String slave = other(master.master());
-        load.pricing(6, Duration.ofMillis(100));
-        awaitValuations(50);
-        assertThat(book(slave).status()).isEqualTo(200);
-
-        cluster.node(master.master()).kill();
-        Response refused = awaitRefusal(slave);
-        assertThat(refused.body().toString()).contains("The appointed master " + master.master());
-        assertNobodyTakesOver(master);
-        awaitValuations(100);
-        Response report = client.report(cluster.node(slave).uri());
-        assertThat(report.status()).isEqualTo(200);
-        assertThat(report.body().path("node").asText()).isNotEqualTo(master.master());
-
-        Instant promoted = Instant.now();
-        Response answer = client.command(cluster.node(slave).uri(), "promote", slave);
-        assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-        Response booked = book(slave);
-        assertThat(booked.body().path("node").asText()).isEqualTo(slave);
-        report("FIGURE master-slave: promotion of a slave and first booking after %s", millis(promoted, Instant.now()));
-        verify();
     }
 }

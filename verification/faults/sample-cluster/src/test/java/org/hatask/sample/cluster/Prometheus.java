@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.hatask.support.metrics.Documented;
 
 /**
@@ -56,13 +55,6 @@ final class Prometheus implements AutoCloseable {
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
         query = URI.create("http://127.0.0.1:" + port + "/api/v1/query?query=");
-    }
-
-    /** Returns true in CI, so that a missing Prometheus fails the test instead of skipping it. */
-    static boolean isThere() {
-        return "true".equals(System.getenv("CI"))
-                || Stream.of(System.getenv("PATH").split(":"))
-                        .anyMatch(place -> Files.isExecutable(Path.of(place, "prometheus")));
     }
 
     static List<String> documentedAlerts() throws IOException {

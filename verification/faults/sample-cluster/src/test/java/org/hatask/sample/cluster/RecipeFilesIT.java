@@ -18,11 +18,14 @@ import org.hatask.support.process.JavaProcess;
 import org.hatask.support.process.Programs;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The real tools accept the files of the deployment recipes. {@link SeparateHostsIT} runs the recipes' settings. */
 @Proof
 @Timeout(300)
+@EnabledOnOs(OS.LINUX)
 class RecipeFilesIT {
 
     private final String token = UUID.randomUUID().toString();

@@ -2,7 +2,6 @@ package org.hatask.sample.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -52,8 +51,8 @@ class TradeAuditTest {
 
     @Test
     void eachAccountCountsForItself() {
-        TradeAudit audit = new TradeAudit(
-                List.of(row(1, "a", 2, "n2"), new Row("B", 1, "b", 1, "n1", Instant.EPOCH), row(2, "c", 2, "n2")));
+        TradeAudit audit =
+                new TradeAudit(List.of(row(1, "a", 2, "n2"), new Row("B", 1, "b", 1, "n1"), row(2, "c", 2, "n2")));
         assertThat(audit.numbersOutOfSequence()).isEmpty();
         assertThat(audit.epochsOutOfOrder()).isEmpty();
     }
@@ -72,6 +71,6 @@ class TradeAuditTest {
     }
 
     private static Row row(long number, String reference, long epoch, String node) {
-        return new Row("A", number, reference, epoch, node, Instant.EPOCH);
+        return new Row("A", number, reference, epoch, node);
     }
 }
