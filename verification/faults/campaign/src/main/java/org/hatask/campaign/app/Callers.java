@@ -132,7 +132,7 @@ class Callers {
         try {
             call.make(id);
             result = "ok";
-        } catch (HaException | RegisterException e) {
+        } catch (HaException | RegisterException | FullDisk.DiskFullException e) {
             result = e.getClass().getSimpleName();
         } catch (InterruptedException e) {
             // The task methods declare this exception, so it counts as their own error.

@@ -21,6 +21,7 @@ public record Finding(Rule rule, long nanos, String description) {
         ANSWERED("every call ends in a result or a typed error within its deadline"),
         PLANNED("each planned time of a schedule has a run, or a later run covers that time"),
         LEDGER("each task of the ledger commits exactly once, in the order of its key"),
+        BROKEN_NODE("one broken node fails no call with retry, and few calls without"),
         HEALTHY("full health after the faults end");
 
         private final String guarantee;

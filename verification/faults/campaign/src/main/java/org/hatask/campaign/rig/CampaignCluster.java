@@ -115,6 +115,23 @@ public final class CampaignCluster implements AutoCloseable {
         return clocks.get(node);
     }
 
+    /** Makes every task on the node throw, or ends that fault. Also works while the node is paused or down. */
+    public void setBroken(String node, boolean broken) {
+        try {
+            if (broken) {
+                Files.writeString(brokenMarker(node), "");
+            } else {
+                Files.deleteIfExists(brokenMarker(node));
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Path brokenMarker(String node) {
+        return directory.resolve(node + ".broken");
+    }
+
     /** Starts all processes and waits until the cluster is healthy. */
     public void start() {
         try {
@@ -252,6 +269,7 @@ public final class CampaignCluster implements AutoCloseable {
                 "--campaign.register-url=" + databaseUrl(),
                 "--campaign.events=" + directory.resolve("events"),
                 "--campaign.unfenced=" + directory.resolve("unfenced.log"),
+                "--campaign.broken=" + brokenMarker(node),
                 "--campaign.seed=" + (seed * 10 + number(node)),
                 "--campaign.mutation=" + setup.mutation()));
         args.addAll(setup.election().arguments());

@@ -53,7 +53,9 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         /** All traffic between a node and the task store is blocked. The faults of the task store are not chosen by weight. */
         TASK_STORE_CUT(0, 1, 10),
         /** The responses of the task store are lost, and then the connections are reset. A commit has an unknown outcome. */
-        TASK_STORE_RESET(0, 0, 2);
+        TASK_STORE_RESET(0, 0, 2),
+        /** Every task on a node throws. Not chosen by weight, so that the retries of a scheduled run outlast this fault. */
+        BREAK(0, 2, 5);
 
         private static final Set<Kind> SERVER_FAULTS =
                 EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);

@@ -117,6 +117,7 @@ public final class FaultInjector implements AutoCloseable {
             case KILL -> stop(node, JavaProcess::kill);
             case TERMINATE -> stop(node, JavaProcess::terminate);
             case PAUSE -> pause(node);
+            case BREAK -> breakNode(node);
             case CLOCK -> clock(node, fault.amount());
             case CUT -> cut(node + " <> " + other, network.between(node, other).toList());
             case CUT_ONE_WAY -> cut(node + " -> " + other, List.of(network.flow(node, other)));
@@ -186,6 +187,11 @@ public final class FaultInjector implements AutoCloseable {
         }
         child.pause();
         return new Injected(node, child::resume);
+    }
+
+    private Result breakNode(String node) {
+        cluster.setBroken(node, true);
+        return new Injected(node, () -> cluster.setBroken(node, false));
     }
 
     private Result clock(String node, int seconds) {

@@ -15,7 +15,7 @@ public final class FaultSchedule {
 
     /** How faults are chosen. */
     public enum Profile {
-        /** All kinds, chosen by weight, every 1.5 to 5 s, and a fault of the task store every 5 to 12 s. */
+        /** All kinds, chosen by weight, every 1.5 to 5 s, a fault of the task store every 5 to 12 s, and a broken node every 20 s. */
         ALL,
         /** Only pauses longer than the session timeout; nine in ten affect the master. Used to detect the mutations. */
         PAUSES
@@ -46,6 +46,9 @@ public final class FaultSchedule {
                     at = at.plusMillis(random.nextInt(5_000, 12_000))) {
                 Kind kind = faults.size() % 3 == 0 ? Kind.TASK_STORE_CUT : Kind.TASK_STORE_RESET;
                 faults.add(randomFault(random, at, nodes, servers, kind));
+            }
+            for (at = Duration.ofSeconds(10); at.compareTo(length) < 0; at = at.plusSeconds(20)) {
+                faults.add(randomFault(random, at, nodes, servers, Kind.BREAK));
             }
         }
         return faults.stream().sorted(Comparator.comparing(Fault::at)).toList();
