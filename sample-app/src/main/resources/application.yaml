@@ -25,6 +25,16 @@ management:
     web:
       exposure:
         include: health, ha, prometheus
+  endpoint:
+    health:
+      probes:
+        enabled: true
+      group:
+        readiness:
+          include: readinessState, diskSpace # a node without disk space hands over its work and its masterships
+  health:
+    diskspace:
+      path: ${desk.disk:.}
 
 ha:
   groups:
@@ -41,5 +51,7 @@ desk:
   settle-after: 5s
 
 logging:
+  level:
+    org.springframework.boot.actuate.system: error # the disk's health indicator would warn at every check
   pattern:
     console: "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX} ${ha.node.id:local} %-5level %-40.40logger{39} : %m%n%wEx"

@@ -8,6 +8,7 @@ import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.Limit;
+import org.hatask.Retry;
 import org.hatask.sample.DeskProperties;
 import org.hatask.sample.ThisNode;
 import org.springframework.context.annotation.Lazy;
@@ -46,13 +47,18 @@ public class Revaluations {
     }
 
     /** Values one contract. The low priority and the rate leave slots and processor time for trades. */
-    @HaTask(name = "revalue", delivery = Delivery.DURABLE, priority = -1, limit = @Limit(rate = "400/1s"))
+    @HaTask(
+            name = "revalue",
+            delivery = Delivery.DURABLE,
+            priority = -1,
+            limit = @Limit(rate = "400/1s"),
+            retry = @Retry(maxAttempts = 3))
     public CompletableFuture<Valuation> value(OptionContract contract) {
         return CompletableFuture.completedFuture(Lattice.value(contract, properties.latticeSteps(), node.id()));
     }
 
     /** Adds up the prices when all valuations have finished. The stream reads the results page by page. */
-    @HaTask(name = "revalue.total", delivery = Delivery.DURABLE)
+    @HaTask(name = "revalue.total", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3))
     public CompletableFuture<Total> total(BatchResult batch) {
         BigDecimal sum = batch.results(Valuation.class)
                 .map(valuation -> BigDecimal.valueOf(valuation.price()))

@@ -1,5 +1,6 @@
 package org.hatask.sample.web;
 
+import java.io.UncheckedIOException;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.RemoteTaskException;
@@ -24,7 +25,8 @@ class DeskExceptionHandler {
         NoNodeAvailableException.class,
         TaskRejectedException.class,
         StaleEpochException.class,
-        FenceBlockedException.class
+        FenceBlockedException.class,
+        UncheckedIOException.class // DiskConfiguration throws this exception before the method starts.
     })
     ResponseEntity<ProblemDetail> notExecuted(RuntimeException e) {
         return ResponseEntity.status(HttpStatus.SERVICE_UNAVAILABLE)

@@ -15,10 +15,12 @@ public final class ClusterTool {
     private static final String USAGE = """
             Usage: sample-app/cluster up | drill [--coordination=zookeeper|jdbc] [--session-timeout=6s] [--callers=16] [--bookers=12]
                    sample-app/cluster kill | pause | resume | stop | start  n1 | n2 | n3 | database
+                   sample-app/cluster break | repair  n1 | n2 | n3
 
               up      starts three nodes with an embedded ZooKeeper quorum and a database, and follows their logs
-              drill   starts the same cluster, kills the master under load, and checks the calls and the trades
+              drill   starts the same cluster, kills the master and breaks a node under load, and checks the calls and the trades
               kill …  sends SIGKILL, SIGSTOP, SIGCONT or SIGTERM to a process of the running cluster, or restarts it
+              break   removes the disk of a running node, so that every task on that node throws; repair restores the disk
               --idle  makes up send no requests of its own
               --coordination=jdbc
                       coordinates through the database instead of ZooKeeper
@@ -140,7 +142,7 @@ public final class ClusterTool {
         System.out.println("""
 
                 Open  %1$s/ha
-                Try   sample-app/cluster kill n2      in another terminal; also pause, resume, stop and start
+                Try   sample-app/cluster kill n2      in another terminal; also pause, resume, stop, start, break and repair
                       curl -s %1$s/actuator/ha/status
                       curl -s %1$s/price/OPT-0001
                       curl -s %1$s/accounts/ACC-1/trades -H 'Content-Type: application/json' \\

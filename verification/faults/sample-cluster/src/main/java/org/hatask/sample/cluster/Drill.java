@@ -18,12 +18,12 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.Polling;
 
-/** Kills the master under load, restarts it, and checks that no call failed, no trade was lost and a batch has the right total. */
+/** Kills the master under load, restarts it, breaks another node, and checks that no call failed, no trade was lost and a batch has the right total. */
 final class Drill {
 
-    private static final Duration BEFORE_KILL = Duration.ofSeconds(10);
+    private static final Duration BEFORE_KILL = Duration.ofSeconds(5);
     private static final Duration AFTER_TAKEOVER = Duration.ofSeconds(5);
-    private static final Duration AFTER_RETURN = Duration.ofSeconds(10);
+    private static final Duration AFTER_RETURN = Duration.ofSeconds(5);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final Duration ALL_CONTRACTS_TIMEOUT = Duration.ofSeconds(180);
     private static final Duration START = Duration.ofSeconds(240);
@@ -113,12 +113,15 @@ final class Drill {
         Instant back = Instant.now();
         timeline.add(back, victim.id() + " is ready and accepts calls again");
         Polling.pause(AFTER_RETURN);
+        Instant broken = Instant.now();
+        Verdict verdict = new Verdict();
+        new BrokenNodeScene(otherWorker(watch, victim), victim, load, timeline).play(verdict);
         Polling.until(ALL_CONTRACTS_TIMEOUT, () -> load.valued() == contracts);
         load.close();
         Instant end = Instant.now();
         timeline.add("all callers have finished");
 
-        DrillReport report = new DrillReport(load.calls(), start, killed, back, end);
+        DrillReport report = new DrillReport(load.calls(), start, killed, back, broken, end);
         TradeAudit audit = TradeAudit.of(cluster.database());
         ConfirmationAudit confirmations = ConfirmationAudit.whenDone(cluster.database(), TIMEOUT);
         timeline.add("all confirmations are done");
@@ -126,7 +129,7 @@ final class Drill {
         report.print(out, ids());
         accounts.print(out);
         printMasters(watch, oldEpoch, killed);
-        Verdict verdict = verify(watch, load, audit, report, contracts, oldEpoch);
+        verify(watch, load, audit, report, contracts, oldEpoch, verdict);
         accounts.verify(verdict);
         confirmations.verify(verdict);
         batch.verify(victim.uri(), load.prices(), ALL_CONTRACTS_TIMEOUT, verdict);
@@ -143,6 +146,14 @@ final class Drill {
                 .mapToInt(JsonNode::asInt)
                 .summaryStatistics();
         return shares.getCount() == Ports.NODES && shares.getMax() - shares.getMin() <= 1;
+    }
+
+    private NodeProcess otherWorker(MasterMonitor watch, NodeProcess except) {
+        String master = awaitAgreement(watch).master();
+        return cluster.nodes().stream()
+                .filter(node -> node != except && !node.id().equals(master))
+                .findFirst()
+                .orElseThrow();
     }
 
     private Observation awaitAgreement(MasterMonitor watch) {
@@ -165,9 +176,14 @@ final class Drill {
                                 + " (from the kill to the first report of a new master)"));
     }
 
-    private Verdict verify(
-            MasterMonitor watch, Load load, TradeAudit audit, DrillReport report, int contracts, long oldEpoch) {
-        Verdict verdict = new Verdict();
+    private void verify(
+            MasterMonitor watch,
+            Load load,
+            TradeAudit audit,
+            DrillReport report,
+            int contracts,
+            long oldEpoch,
+            Verdict verdict) {
         verdict.check(
                 report.failures(Load.Kind.PRICE).isEmpty(), "no price call failed", failures(report, Load.Kind.PRICE));
         verdict.check(
@@ -193,7 +209,6 @@ final class Drill {
                 watch.after(oldEpoch).isPresent(),
                 "another master took over",
                 "epoch " + watch.first().lastKey());
-        return verdict;
     }
 
     /** Checks that the report, a WORKER task, is complete and does not run on the master. */

@@ -17,13 +17,15 @@ final class DrillReport {
     private final Instant start;
     private final Instant killed;
     private final Instant back;
+    private final Instant broken;
     private final Instant end;
 
-    DrillReport(Collection<Load.Call> calls, Instant start, Instant killed, Instant back, Instant end) {
+    DrillReport(Collection<Load.Call> calls, Instant start, Instant killed, Instant back, Instant broken, Instant end) {
         this.calls = calls.stream().sorted(Comparator.comparing(Load.Call::end)).toList();
         this.start = start;
         this.killed = killed;
         this.back = back;
+        this.broken = broken;
         this.end = end;
     }
 
@@ -82,7 +84,8 @@ final class DrillReport {
         out.printf("%14s%n", "per second");
         printShares(out, nodes, "  before the kill", start, killed);
         printShares(out, nodes, "  node down", killed, back);
-        printShares(out, nodes, "  after the restart", back, end);
+        printShares(out, nodes, "  after the restart", back, broken);
+        printShares(out, nodes, "  broken, repaired", broken, end);
     }
 
     private void printShares(PrintStream out, Set<String> nodes, String phase, Instant from, Instant to) {

@@ -1,6 +1,8 @@
 package org.hatask.sample.cluster;
 
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -18,6 +20,7 @@ final class NodeProcess implements AutoCloseable {
 
     private final JavaProcess process;
     private final URI uri;
+    private final Path disk;
     private final DeskClient client;
 
     /** The application that a node runs. */
@@ -27,11 +30,13 @@ final class NodeProcess implements AutoCloseable {
     }
 
     NodeProcess(String id, int port, Path directory, Program program, List<String> properties, DeskClient client) {
+        this.disk = directory.resolve(id + ".disk");
         this.process = DeskCluster.jvm(id, program.mainClass(), directory)
                 .options(program.jvmOptions())
                 .arguments(
                         "--ha.node.id=" + id,
                         "--ha.node.host=127.0.0.1",
+                        "--desk.disk=" + disk,
                         "--server.address=127.0.0.1",
                         "--server.port=" + port)
                 .arguments(properties)
@@ -68,8 +73,23 @@ final class NodeProcess implements AutoCloseable {
         }
     }
 
+    /** Starts the node with a working disk. */
     void start() {
+        repairDisk();
         process.start();
+    }
+
+    /** Removes the directory that the desk's tasks need, like a lost mount. The process stays alive. */
+    void breakDisk() {
+        DeskCluster.delete(disk);
+    }
+
+    void repairDisk() {
+        try {
+            Files.createDirectories(disk);
+        } catch (IOException e) {
+            throw new ClusterException("Cannot create the directory " + disk + ": " + e);
+        }
     }
 
     void pause() {

@@ -47,12 +47,14 @@ final class ProcessCommands {
         }
     }
 
-    private static void execute(String action, JavaProcess process) {
+    private void execute(String action, JavaProcess process) {
         switch (action) {
             case "kill" -> process.kill();
             case "pause" -> process.pause();
             case "resume" -> process.resume();
             case "stop" -> process.terminate();
+            case "break" -> cluster.node(process.name()).breakDisk();
+            case "repair" -> cluster.node(process.name()).repairDisk();
             case "start" -> {
                 if (!process.isAlive()) {
                     process.start();

@@ -38,6 +38,10 @@ class ClusterUpIT {
             up.await("it shows its addresses", TIMEOUT, () -> up.log().contains("Ctrl-C stops the cluster."));
             assertThat(up.log()).contains(uri(ports, 0) + "/ha");
             up.await("the visitors have booked a trade", TIMEOUT, () -> countTrades(uri(ports, 0)) > 0);
+            sendCommand(run, "break n3");
+            up.await("n3 is left out", TIMEOUT, () -> up.log().contains("n3 is UNFIT"));
+            sendCommand(run, "repair n3");
+            up.await("n3 is healthy again", TIMEOUT, () -> isHealthy(uri(ports, 2)));
             sendCommand(run, "kill n2");
             up.await("it reports the exit of n2", TIMEOUT, () -> up.log().contains("n2 exited with status 137"));
             sendCommand(run, "start n2");
@@ -70,7 +74,12 @@ class ClusterUpIT {
             assertThat(run).doesNotExist();
             ports.requireFree();
             // Asserts on lines, because a build log can cut off a long message before the offending line.
-            assertThat(up.log().lines().filter(line -> line.contains("No such process") || line.contains("Exception")))
+            assertThat(up.log()
+                            .lines()
+                            .filter(line -> line.contains("No such process") || line.contains("Exception"))
+                            .filter(line -> !line.contains("The disk is not available")
+                                    && !line.contains("n3.disk")
+                                    && !line.contains("UncheckedIOException")))
                     .as("exceptions in %s", up.logFile())
                     .isEmpty();
             assertThat(up.log()).endsWith("==== Stopping the cluster\n");
