@@ -9,6 +9,7 @@ import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Retry;
 import org.hatask.Role;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.stereotype.Component;
@@ -28,6 +29,18 @@ public class TroubleNode {
     public static class Tasks {
 
         private final CompletableFuture<Void> never = new CompletableFuture<>();
+        private final String node;
+
+        Tasks(@Value("${ha.node.id}") String node) {
+            this.node = node;
+        }
+
+        @HaTask
+        public void failsOnN2() {
+            if (node.equals("n2")) {
+                throw new IllegalStateException("disk full");
+            }
+        }
 
         @HaTask(retry = @Retry(maxAttempts = 5, delay = "1ms"))
         public void fails() {

@@ -120,6 +120,9 @@ class AlertsIT extends ProcessTest {
     }
 
     private void callsGoWrong() throws Throwable {
+        until(() -> call(n1, "failsOnN2", 6), "HaNodeExcluded");
+        page.awaitText("#concerns", "is FAILING", "trouble.failsOnN2");
+
         until(() -> call(n2, "fails", 20), "HaCallsFail", "HaRetryBudgetUsedUp");
         page.goTo("#/tasks");
         page.awaitText("#calls [data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
