@@ -16,6 +16,9 @@ final class FailureStreak {
 
     private static final int FAILURES_TO_MARK = 10;
 
+    /** Without this limit, a node that fails most attempts would raise its own threshold and never be marked. */
+    private static final int MOST_FAILURES_TO_MARK = 30;
+
     /** Lower than for exceptions, because each timeout takes long and no other node serves the task meanwhile. */
     private static final int MASTER_TIMEOUTS_TO_MARK = 5;
 
@@ -119,7 +122,7 @@ final class FailureStreak {
     }
 
     private long failuresToMark() {
-        return Math.round(FAILURES_TO_MARK * (1 + usualLength));
+        return Math.min(Math.round(FAILURES_TO_MARK * (1 + usualLength)), MOST_FAILURES_TO_MARK);
     }
 
     /** Returns how the task keeps failing, or null. A mark that no attempt confirms expires, and the next failure restores it. */

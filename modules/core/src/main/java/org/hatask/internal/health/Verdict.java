@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * the {@link NodeMarks} that are published from it.
  *
  * <p>A node has up to two <em>marks</em> for a task: the node is unfit or starting, and the task keeps failing there. The node is
- * <em>excluded</em> from the task while a reachable alternative has fewer marks. So a task that fails everywhere excludes no node,
+ * <em>excluded</em> from the task while a reachable alternative has less severe marks. So a task that fails everywhere excludes no node,
  * and one node always remains. A <em>trial</em> is an attempt that tests whether a failing node has recovered. The circuit breakers
  * of {@link NodeHealth} then choose among the remaining nodes, because a slow node is better than a failing one.
  *
@@ -78,8 +78,8 @@ public final class Verdict {
      * @param alternatives the nodes that could run the attempt, with or without {@code node}; read only for a marked node
      */
     public Answer ask(Node node, TaskDefinition task, Stream<Node> alternatives) {
-        int marks = countMarks(node, task);
-        if (marks == 0 || alternatives.noneMatch(other -> countMarks(other, task) < marks && isReachable(other))) {
+        int severity = severity(node, task);
+        if (severity == 0 || alternatives.noneMatch(other -> severity(other, task) < severity && isReachable(other))) {
             return Answer.RUN;
         }
         return !marksOf(node).avoidsWork() && streak(node, task).isTrialDue(nanoTime.getAsLong())
@@ -92,10 +92,10 @@ public final class Verdict {
         streak(node, task).startTrial(nanoTime.getAsLong());
     }
 
-    /** Returns whether a retry may be left to the other node, because that node is reachable and has no more marks than this one. */
+    /** Returns whether a retry may be left to the other node, because that node is reachable and has no worse marks than this one. */
     public boolean mayLeaveRetryTo(Node other, TaskDefinition task) {
         return isReachable(other)
-                && countMarks(other, task) <= countMarks(view.get().self(), task);
+                && severity(other, task) <= severity(view.get().self(), task);
     }
 
     /** Returns whether the last known attempt of the task on the node has failed. */
@@ -104,11 +104,12 @@ public final class Verdict {
     }
 
     public boolean isMarked(Node node, TaskDefinition task) {
-        return countMarks(node, task) > 0;
+        return severity(node, task) > 0;
     }
 
-    private int countMarks(Node node, TaskDefinition task) {
-        return (marksOf(node).avoidsWork() ? 1 : 0) + (failure(node, task) == null ? 0 : 1);
+    /** Failures of the task itself weigh more than unfitness, because an unfit node may still complete this task. */
+    private int severity(Node node, TaskDefinition task) {
+        return (marksOf(node).avoidsWork() ? 1 : 0) + (failure(node, task) == null ? 0 : 2);
     }
 
     /** Returns how the task keeps failing on the node, as a phrase that follows the task's name, or null. */

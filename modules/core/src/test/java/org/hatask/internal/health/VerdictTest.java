@@ -188,4 +188,25 @@ class VerdictTest {
             assertThat(marksAfter(1, null)).isEqualTo(NodeMarks.NONE);
         }
     }
+
+    @Test
+    void aNodeThatFailsTheTaskYieldsEvenToAnUnfitNode() {
+        Node unfit = n2.withMarks(marksAfter(0, "another task is stuck"));
+        run(10, any, FAILED, 0);
+
+        assertThat(ask(n1, unfit)).isEqualTo(Answer.YIELD);
+        assertThat(ask(unfit, n1)).isEqualTo(Answer.RUN);
+    }
+
+    @Test
+    void thirtyFailuresMarkANodeHoweverOftenTheTaskHasFailedBefore() {
+        for (int i = 0; i < 100; i++) {
+            run(9, any, FAILED, 0);
+            run(1, any, SUCCEEDED, 0);
+        }
+
+        run(30, any, FAILED, 0);
+
+        assertThat(ask(n1, n2)).isEqualTo(Answer.YIELD);
+    }
 }

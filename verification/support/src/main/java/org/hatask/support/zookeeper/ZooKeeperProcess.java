@@ -82,19 +82,10 @@ public final class ZooKeeperProcess implements AutoCloseable {
         return "127.0.0.1:" + port;
     }
 
-    public Path dataDirectory() {
-        return dataDirectory;
-    }
-
     /** Starts the server and waits until clients can connect. */
     public void startAndAwait() {
         process.start();
         process.await("it serves clients", START_TIMEOUT, () -> !mode(port).isEmpty());
-    }
-
-    /** Deletes all data, as after the loss of a disk. The server must not be running. */
-    public void wipe() {
-        FileSystemUtils.deleteRecursively(dataDirectory.toFile());
     }
 
     @Override
