@@ -210,8 +210,8 @@ public final class DatabaseServer implements AutoCloseable {
                 default_pool_size = %d
                 ignore_startup_parameters = extra_float_digits
                 """.formatted(port(), user, port, sessions));
-        // QUIT: does not wait for clients.
-        Process process = start(directory, "QUIT", program.toString(), configuration.toString());
+        // KILL: the meaning of the other signals depends on the version of PgBouncer.
+        Process process = start(directory, "KILL", program.toString(), configuration.toString());
         return new DatabaseServer(directory, "jdbc:postgresql://127.0.0.1:" + port + "/postgres", user, process)
                 .awaitStart();
     }

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.hatask.support.process.JavaProcess;
-import org.springframework.util.FileSystemUtils;
 
 /**
  * A ZooKeeper server in a child JVM, for tests that kill or pause the server. The data survives a restart. For a server in this
@@ -24,7 +23,6 @@ public final class ZooKeeperProcess implements AutoCloseable {
     private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final int PROBE_TIMEOUT_MILLIS = 500;
 
-    private final Path dataDirectory;
     private final int port;
     private final JavaProcess process;
 
@@ -42,7 +40,7 @@ public final class ZooKeeperProcess implements AutoCloseable {
             Duration tick,
             List<String> settings,
             UnaryOperator<JavaProcess.Builder> jvm) {
-        this.dataDirectory = directory.resolve(name);
+        Path dataDirectory = directory.resolve(name);
         this.port = port;
         List<String> lines = new ArrayList<>(List.of(
                 "dataDir=" + dataDirectory,
