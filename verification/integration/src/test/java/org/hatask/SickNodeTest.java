@@ -163,8 +163,8 @@ class SickNodeTest {
         throw new AssertionError(report.toString());
     }
 
-    private static Status status(String node) {
-        return Status.valueOf(health("n1", node).path("status").asText());
+    private static boolean hasStatus(String node, Status status) {
+        return health("n1", node).path("status").asText().equals(status.name());
     }
 
     private static Map<String, Long> share(int calls) {
@@ -196,11 +196,11 @@ class SickNodeTest {
             });
             // While the node is sick, all calls go to other nodes, except for probes that confirm the sickness.
             await().until(() ->
-                    status("n3") == Status.SICK && share(30).keySet().size() == 2);
+                    hasStatus("n3", Status.SICK) && share(30).keySet().size() == 2);
 
             Desk.SLOW.remove("n3");
             healed.countDown();
-            await().until(() -> status("n3") == Status.UP);
+            await().until(() -> hasStatus("n3", Status.UP));
         } finally {
             stopped.set(true);
             callers.shutdown();
@@ -248,7 +248,7 @@ class SickNodeTest {
         caller.join(30_000);
         await().until(() -> {
             quote();
-            return status(stuckNode) == Status.UP;
+            return hasStatus(stuckNode, Status.UP);
         });
     }
 

@@ -170,11 +170,17 @@ public final class TestNodes implements AutoCloseable {
             Set<String> leading =
                     incarnations(all.stream().filter(HaCluster::isMaster).map(HaCluster::self));
             return leading.size() == 1
+                    && nodes.values().stream().noneMatch(TestNodes::seesStartingMember)
                     && all.stream()
                             .allMatch(node -> incarnations(node.members().stream())
                                             .equals(running)
                                     && incarnations(node.master().stream()).equals(leading));
         });
+    }
+
+    private static boolean seesStartingMember(ConfigurableApplicationContext node) {
+        return node.getBean(ClusterParts.class).state().view().members().stream()
+                .anyMatch(member -> member.marks().starting());
     }
 
     private static Set<String> incarnations(Stream<HaNode> nodes) {
