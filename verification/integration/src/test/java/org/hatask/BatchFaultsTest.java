@@ -178,13 +178,14 @@ class BatchFaultsTest {
         return hit != null;
     }
 
-    @Test
-    void aNodeThatFreezesAroundTheParentsSuccessDoublesNoChild(HaTestCluster cluster) {
+    @ParameterizedTest
+    @EnumSource(names = {"FREEZE", "KILL"})
+    void aFaultAroundTheParentsSuccessDoublesNoChild(Fault kind, HaTestCluster cluster) {
         cluster.add("n1");
         cluster.add("n2");
 
         for (int step : new int[] {1, 4}) {
-            assertThat(runWithFault(cluster, Fault.FREEZE, step)).isTrue();
+            assertThat(runWithFault(cluster, kind, step)).isTrue();
         }
     }
 

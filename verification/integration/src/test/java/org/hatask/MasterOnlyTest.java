@@ -404,7 +404,7 @@ class MasterOnlyTest {
         assertThat(status(n1, "feed").problem()).isNull();
     }
 
-    @Proof
+    @Extended
     @ParameterizedTest
     @ValueSource(strings = {"leader-latch", "lowest-node-id"})
     void beansThatFailEverywhereCauseNoElectionLoop(String strategy, HaTestCluster cluster) {

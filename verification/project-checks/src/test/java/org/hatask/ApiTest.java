@@ -27,8 +27,7 @@ import org.junit.jupiter.api.Test;
 class ApiTest {
 
     private static final Path LISTING = PublishedSource.ROOT.resolve("modules/api.txt");
-    private static final String UPDATE = "mvn test -pl verification/project-checks -am -Dtest=ApiTest"
-            + " -Dsurefire.failIfNoSpecifiedTests=false -Dapi.update=true";
+    private static final String UPDATE = ".ci/test verification/project-checks ApiTest -Dapi.update=true";
     private static final int SHOWN_MODIFIERS =
             Modifier.PROTECTED | Modifier.STATIC | Modifier.ABSTRACT | Modifier.FINAL;
 

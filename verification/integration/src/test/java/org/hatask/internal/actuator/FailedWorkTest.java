@@ -17,6 +17,7 @@ import org.hatask.TaskContext;
 import org.hatask.TaskOperator;
 import org.hatask.TaskState;
 import org.hatask.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -168,7 +169,7 @@ class FailedWorkTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void aDismissalSurvivesARestartAndANewFailureIsReportedAgain() {
         String first = tasks().submit("mail", "bob").id();
         await().until(() -> tasks().find(first).orElseThrow().state() == TaskState.FAILED);
@@ -193,7 +194,7 @@ class FailedWorkTest {
     }
 
     @Test
-    @Proof
+    @Extended
     void aLostRunIsReportedOnlyIfItIsNotRepeated(CapturedOutput output) {
         for (String task : List.of("again", "once")) {
             String id = tasks().submit(task).id();

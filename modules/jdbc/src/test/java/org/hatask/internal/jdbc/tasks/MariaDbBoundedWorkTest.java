@@ -3,13 +3,13 @@ package org.hatask.internal.jdbc.tasks;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.internal.jdbc.Database;
-import org.hatask.support.Proof;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
 
 @NeedsDatabase(DatabaseKind.MARIADB)
-@Proof
+@Extended
 class MariaDbBoundedWorkTest extends BoundedWorkConformanceTest {
 
     MariaDbBoundedWorkTest(DatabaseServer server) {

@@ -36,7 +36,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 @Extended
 class PgBouncerTest {
 
-    private static final int TASKS = 10;
+    private static final int TASKS = 100;
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String SESSION_SETTINGS =
             "SELECT name, setting FROM pg_settings WHERE name LIKE '%transaction%'"
