@@ -54,7 +54,7 @@ class DurableFaultsTest {
     private static final List<TaskReassignedEvent> REASSIGNED = new CopyOnWriteArrayList<>();
     private static HaTestCluster nodes;
 
-    /** When {@link Desk#second} was last called. The start in the history is read before the claim, so it is slightly earlier. */
+    /** When {@link Desk#second} was last called to fail first. The start in the history is read before the claim, so it is slightly earlier. */
     private static volatile Instant lastStart;
 
     /** The node through which the test reads tasks. */
@@ -106,10 +106,12 @@ class DurableFaultsTest {
         }
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "10ms"))
-        public void second() {
-            lastStart = Instant.now();
-            if (TaskContext.current().attempt() == 1) {
-                throw new IllegalStateException("not yet");
+        public void second(boolean failsFirst) {
+            if (failsFirst) {
+                lastStart = Instant.now();
+                if (TaskContext.current().attempt() == 1) {
+                    throw new IllegalStateException("not yet");
+                }
             }
         }
 
@@ -413,10 +415,15 @@ class DurableFaultsTest {
     }
 
     @Test
-    void failedTaskIsLeftToOtherNodesForAWhileAndThenRetriedOnTheSameNode() {
+    void failedTaskIsLeftToOtherNodesUntilItsOwnNodeSucceedsAgain() {
         LINES.forEach((node, line) -> awaitClaims(line, !node.equals("n1")));
 
-        String id = nodes.node("n1").bean(HaTasks.class).submit("desk.second").id();
+        HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
+        String id = tasks.submit("desk.second", true).id();
+        await().until(() ->
+                TaskOperator.at(nodes.node("n1")).attempts(id).stream().anyMatch(attempt -> attempt.endedAt() != null));
+
+        tasks.submit("desk.second", false);
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         List<Attempt> attempts = TaskOperator.at(nodes.node("n1")).attempts(id);
