@@ -25,8 +25,8 @@ import java.lang.annotation.Target;
  * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
  *
  * <p>Retries of direct calls are also limited per node by {@code ha.dispatch.retry-budget}. When that budget is used up, a failed call
- * throws its last error, with a suppressed exception that gives the reason. A call whose node has died waits for the budget, up to
- * {@code ha.election.wait}. A direct call with retries is repeated after up to ten interruptions without using up an attempt.
+ * throws its last error, with a suppressed exception that gives the reason. A retry after the loss of a node needs no budget.
+ * A direct call with retries is repeated after up to ten interruptions without using up an attempt.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

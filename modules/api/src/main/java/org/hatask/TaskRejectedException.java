@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Reports that HA Task refused to start a task. The message gives the reason. The most common reasons are:
  *
  * <ul>
- *   <li>All nodes were busy until the timeout.
+ *   <li>All nodes were busy until too little time was left for the task.
  *   <li>No node has a task with this name and signature.
  *   <li>The task has {@link OffRole#REJECT}, and the calling node does not have the role.
  *   <li>The call would block an event loop or cause a deadlock.

@@ -44,6 +44,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallObserver;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.execute.pool.KeyQueues;
+import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.supervision.Timeouts;
@@ -150,7 +151,8 @@ public final class Dispatcher implements AutoCloseable {
                 transport::isLeaving,
                 System::nanoTime,
                 budget,
-                new KeyQueues(executor.queueCapacity()));
+                new KeyQueues(executor.queueCapacity()),
+                new WaitLimit());
     }
 
     /**

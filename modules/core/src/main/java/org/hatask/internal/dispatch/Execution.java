@@ -42,6 +42,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.execute.pool.KeyQueues;
+import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.text.Durations;
@@ -58,9 +59,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>Not sent or refused: the method did not run, so the same attempt goes to another node until its deadline.
+ *       With {@code retry}, a call that has lost its time in one node's queue gets a new deadline for the other nodes, once.
  *   <li>Unknown because the connection broke: if the node is still a member, the node is queried for the outcome.
  *   <li>Failed or unknown: another attempt follows only if the task's {@code retry} allows one. Nodes that have not
- *       been tried come first. A retry away from an excluded node is free, and a success on another node refunds the retry.
+ *       been tried come first. A retry away from a lost or excluded node is free, and a success on another node refunds the retry.
  *   <li>Interrupted by a shutdown or a demotion: like unknown, but the attempt does not count towards {@code
  *       maxAttempts}.
  *   <li>Interrupted or lost with {@code onNodeLoss = FAIL}: the call fails.
@@ -137,6 +139,9 @@ final class Execution {
     /** Whether the current attempt is a retry that the budget has paid for. */
     private boolean isPaidRetry;
 
+    /** Whether the call has had a new deadline after it lost its time in a queue. */
+    private boolean hasRenewedDeadline;
+
     private int rounds;
     private @Nullable ClusterView lastRoundView;
 
@@ -204,6 +209,7 @@ final class Execution {
      * @param nanoTime the monotonic clock
      * @param budget limits the number of retries
      * @param keyQueues orders this node's calls of ordered tasks
+     * @param keyWaitLimit limits the wait in {@code keyQueues}
      */
     record Environment(
             Supplier<ClusterView> view,
@@ -217,7 +223,8 @@ final class Execution {
             Predicate<Node> isLeaving,
             LongSupplier nanoTime,
             RetryBudget budget,
-            KeyQueues keyQueues) {
+            KeyQueues keyQueues,
+            WaitLimit keyWaitLimit) {
 
         NodeHealthGate healthGate() {
             return verdict.breakers();
@@ -378,7 +385,8 @@ final class Execution {
                     "the task is ordered, and an enclosing call has the same key, so the two calls could deadlock."
                             + " Call the code directly instead of through a task");
         }
-        if (keyEntry == null) {
+        boolean hasWaited = keyEntry != null;
+        if (!hasWaited) {
             keyEntry = environment.keyQueues().enter(keys.queue(task), taskId);
         }
         if (keyEntry == null) {
@@ -386,6 +394,10 @@ final class Execution {
                     + " Make fewer concurrent calls, or raise ha.executor.queue-capacity");
         }
         if (keyEntry.turn().isDone()) {
+            if (hasWaited && environment.keyWaitLimit().isReached(task.name(), startedNanos, attemptDeadline, now)) {
+                return reject("the task is ordered, and the earlier calls with the same key have left too little time."
+                        + " Raise the timeout, or make fewer calls for one key");
+            }
             awaitsKey = false;
             searchingSince = now;
             return next();
@@ -582,7 +594,14 @@ final class Execution {
     /** Returns the time until a busy node may be tried again, or 0. */
     private long remainingBusyNanos(Node node) {
         Long until = busyUntil.get(node.incarnation());
-        return until == null ? 0 : Math.max(0, until - now);
+        if (until == null) {
+            return 0;
+        }
+        // A refusal that misses the deadline would turn into a timeout, after which the method may have run.
+        long left = attemptDeadline - now;
+        boolean isLastMoment = left
+                < Math.min(WaitLimit.RESPONSE_TIME.toNanos(), task.timeout().toNanos() / 4);
+        return Math.max(0, isLastMoment ? left : until - now);
     }
 
     private static List<Node> without(List<Node> nodes, Set<String> incarnations) {
@@ -844,6 +863,9 @@ final class Execution {
             currentAttempt = null;
             finishedAttempt.permit().complete(outcome, now);
             environment.verdict().recordCall(node, task, outcome, now - finishedAttempt.sinceNanos());
+            if (keyEntry != null && outcome.showsDuration()) {
+                environment.keyWaitLimit().recordRun(task.name(), now - finishedAttempt.sinceNanos(), now);
+            }
             finishedAttempt.decision().recordOutcome(outcome);
             finishedAttempt.observed().finished(outcome, now - finishedAttempt.sinceNanos());
         }
@@ -853,22 +875,15 @@ final class Execution {
         } else if (outcome instanceof Outcome.Succeeded succeeded) {
             onSuccess(node, succeeded);
         } else if (outcome instanceof Outcome.Failed failed) {
-            retryOrFail(node, failed.error(), CallResult.FAILED, retry.covers(failed), true);
+            retryOrFail(node, failed.error(), CallResult.FAILED, retry.covers(failed), false);
         } else if (outcome instanceof Outcome.Unknown unknown) {
             HaException error = unknownError(node, unknown);
             reruns += isRerun(unknown) ? 1 : 0;
-            // Only a timeout gets a pause: a lost or stopped node is simply replaced by another.
-            retryOrFail(node, error, CallResult.UNKNOWN, mayRepeat(unknown, error), unknown.timedOut());
+            retryOrFail(node, error, CallResult.UNKNOWN, mayRepeat(unknown, error), !unknown.timedOut());
         } else if (outcome instanceof Outcome.NotSent notSent) {
             skipNode(node, "node " + node.id() + ": " + notSent.reason(), false);
         } else if (outcome instanceof Outcome.Refused refused) {
-            if (refused.refusal().isPermanent()) {
-                incapableNodes.add(node.incarnation());
-            }
-            if (!refused.retryAfter().isZero()) {
-                busyUntil.put(node.incarnation(), now + refused.retryAfter().toNanos());
-            }
-            skipNode(node, refused.message(), refused.refusal() == Refusal.BUSY);
+            onRefusal(node, refused);
         } else {
             Throwable error = new CancellationException(
                     "Task " + task + " (" + taskId + ") was cancelled after it was dispatched to node " + node.id());
@@ -896,6 +911,31 @@ final class Execution {
         }
     }
 
+    private void onRefusal(Node node, Outcome.Refused refused) {
+        if (refused.refusal().isPermanent()) {
+            incapableNodes.add(node.incarnation());
+        }
+        if (!refused.retryAfter().isZero()) {
+            busyUntil.put(node.incarnation(), now + refused.retryAfter().toNanos());
+        }
+        // The queue of a hanging node must not fail a call that would have been retried after a timeout there.
+        if (refused.retryAfter().toNanos() > attemptDeadline - now
+                && !hasRenewedDeadline
+                && retry.allowsAnother(attempt() - reruns)
+                && possibleNodes(node).size() > 1) {
+            hasRenewedDeadline = true;
+            resetForNextAttempt(now);
+        }
+        skipNode(node, refused.message(), refused.refusal() == Refusal.BUSY);
+    }
+
+    /** Returns the nodes that could run the next attempt. */
+    private List<Node> possibleNodes(Node last) {
+        return isPinned()
+                ? List.of(last)
+                : RoleRouter.compatible(candidates(environment.view().get()), task);
+    }
+
     private void skipNode(Node node, String obstacle, boolean busy) {
         skippedNodes.add(node.incarnation());
         if (!busy) {
@@ -905,34 +945,24 @@ final class Execution {
         allNodesOnlyBusy &= busy;
     }
 
-    private void retryOrFail(Node node, Throwable error, CallResult result, boolean isRetryable, boolean withPause) {
+    /**
+     * @param isNodeLost whether the node was lost or has stopped. The retry then needs no pause and no budget, because it only
+     *     moves the work to another node
+     */
+    private void retryOrFail(Node node, Throwable error, CallResult result, boolean isRetryable, boolean isNodeLost) {
         attempts++;
         lastResult = result;
         attemptedNodes.add(node.incarnation());
-        Duration pause = withPause ? retry.pauseAfter(attempts - reruns) : Duration.ZERO;
+        Duration pause = isNodeLost ? Duration.ZERO : retry.pauseAfter(attempts - reruns);
         if (!isRetryable || !retry.allowsAnother(attempts - reruns) || callDeadline - now <= pause.toNanos()) {
             end(new Step.Throw(error), result, error);
             return;
         }
-        List<Node> nodes = isPinned()
-                ? List.of(node)
-                : RoleRouter.compatible(candidates(environment.view().get()), task);
-        isPaidRetry = ask(node, nodes) == Verdict.Answer.RUN;
-        if (isPaidRetry && withPause) {
-            if (!environment.budget().tryAcquire(hasUntriedWorkingNode(withoutExcluded(nodes)))) {
-                failForExhaustedBudget(error);
-                return;
-            }
-        } else if (isPaidRetry) {
-            // All attempts on a lost node need a retry at the same moment, so they wait for the budget instead of
-            // failing.
-            pause = environment
-                    .budget()
-                    .reserve(Durations.min(environment.electionWait(), Duration.ofNanos(callDeadline - now)));
-            if (pause.isNegative()) {
-                failForExhaustedBudget(error);
-                return;
-            }
+        List<Node> nodes = possibleNodes(node);
+        isPaidRetry = !isNodeLost && ask(node, nodes) == Verdict.Answer.RUN;
+        if (isPaidRetry && !environment.budget().tryAcquire(hasUntriedWorkingNode(withoutExcluded(nodes)))) {
+            failForExhaustedBudget(error);
+            return;
         }
         lastError = error;
         pauseUntil = now + pause.toNanos();

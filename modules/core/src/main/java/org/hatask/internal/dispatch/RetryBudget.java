@@ -61,7 +61,7 @@ public final class RetryBudget {
      *     calls can fail on a bad node before the first refund arrives. Refunds and unused credit from time repay the loans
      */
     boolean tryAcquire(boolean expectsRefund) {
-        boolean allowed = !reserveNow(Duration.ZERO).isNegative() || (expectsRefund && tryLoan());
+        boolean allowed = tryTakeCredit() || (expectsRefund && tryLoan());
         if (!allowed) {
             deny();
         }
@@ -81,31 +81,15 @@ public final class RetryBudget {
         earnedByCalls += 1 - repaid;
     }
 
-    /**
-     * Takes the credit for one retry, borrowing from future per-second credit if necessary.
-     *
-     * @return the delay before the retry, at most {@code atMost}; negative if the retry is denied
-     */
-    Duration reserve(Duration atMost) {
-        Duration wait = reserveNow(atMost);
-        if (wait.isNegative()) {
-            deny();
-        }
-        return wait;
-    }
-
-    private synchronized Duration reserveNow(Duration atMost) {
+    private synchronized boolean tryTakeCredit() {
         refill();
         double fromCalls = Math.min(1, earnedByCalls);
-        double missingCredit = fromCalls == 1 ? 0 : 1 - fromCalls - earnedByTime;
-        double waitSeconds = missingCredit > 0 ? missingCredit / perSecond : 0;
-        if (waitSeconds > atMost.toNanos() / 1e9) {
-            return Duration.ofNanos(-1);
+        if (earnedByTime < 1 - fromCalls) {
+            return false;
         }
-        // Missing credit is borrowed: it becomes negative, and returns to zero during the returned delay.
         earnedByTime -= 1 - fromCalls;
         earnedByCalls -= fromCalls;
-        return Duration.ofNanos((long) Math.ceil(waitSeconds * 1e9));
+        return true;
     }
 
     private void deny() {
@@ -146,7 +130,7 @@ public final class RetryBudget {
     /** Returns how many retries the budget allows now. */
     public synchronized double available() {
         refill();
-        return Math.max(0, earnedByCalls + earnedByTime);
+        return earnedByCalls + earnedByTime;
     }
 
     /** Describes the configured budget, for messages. */

@@ -44,6 +44,11 @@ public sealed interface Outcome {
         return this;
     }
 
+    /** Returns whether the attempt's duration shows how long the task takes at least, which a failure or a stop does not. */
+    default boolean showsDuration() {
+        return this instanceof Succeeded || (this instanceof Unknown unknown && unknown.timedOut());
+    }
+
     /**
      * The method returned normally, even if the result cannot be delivered to the caller.
      *

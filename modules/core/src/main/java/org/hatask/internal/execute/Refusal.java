@@ -2,7 +2,7 @@ package org.hatask.internal.execute;
 
 /** Why a node did not start an attempt. The order of the constants is part of the wire protocol. */
 public enum Refusal {
-    /** The node's queue is full. */
+    /** The node's queue is full, or the attempt has waited there for too long. */
     BUSY,
     /** The node is stopping, or an operator has drained the node. */
     DRAINING,
@@ -21,7 +21,7 @@ public enum Refusal {
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
     NOT_RECEIVED;
 
-    /** Returns whether the node would refuse the same call again until the node restarts. */
+    /** Returns whether the call should not be sent to this node again. */
     public boolean isPermanent() {
         return this == NOT_ACCEPTING || this == UNKNOWN_TASK || this == BAD_ARGUMENTS;
     }

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import org.hatask.TaskContext;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.pool.WaitLimit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +58,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private volatile @Nullable Children children;
     private volatile boolean failedMasterCheck;
     private volatile boolean onCallerThread;
+
+    /** Null unless the attempt has had to wait for other attempts. */
+    private volatile @Nullable BooleanSupplier leaveQueue;
 
     /**
      * @param journal null if the task is not durable
@@ -213,6 +218,28 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     boolean isOverdue(long now) {
         return now - attempt.deadlineNanos() >= 0;
+    }
+
+    /**
+     * Records that the attempt waits for other attempts.
+     *
+     * @param leaveQueue tries to remove the attempt from its queue, and returns whether it has done so
+     */
+    void markWaiting(BooleanSupplier leaveQueue) {
+        this.leaveQueue = leaveQueue;
+    }
+
+    /** Returns whether the attempt has waited for other attempts, and has too little time left to start. */
+    boolean hasReached(WaitLimit limit, long now) {
+        return leaveQueue != null
+                && !started
+                && limit.isReached(taskName(), acceptedNanos, attempt.deadlineNanos(), now);
+    }
+
+    /** Removes the attempt from its queue. After true, no thread will start the attempt. */
+    boolean tryLeaveQueue() {
+        BooleanSupplier action = leaveQueue;
+        return action != null && action.getAsBoolean();
     }
 
     /** Binds the attempt to the current thread. Returns false if the attempt has already been stopped. */

@@ -32,6 +32,7 @@ import org.hatask.internal.execute.pool.FairPool;
 import org.hatask.internal.execute.pool.FairShares;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.hatask.internal.execute.pool.TaskPools;
+import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
@@ -48,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Every attempt is added to {@link #runningAttempts} <em>before</em> the admission check. A {@link
  * Drain} or the end of a mastership first changes the state that admission checks, and then scans the running attempts.
  * So every attempt is either refused or found by the scan. A watchdog thread stops overdue attempts, twenty times per
- * second.
+ * second. It also refuses the queued attempts that have reached the {@link WaitLimit}.
  */
 public final class TaskExecutor implements AutoCloseable {
 
@@ -91,6 +92,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, AtomicInteger> abandonedAttempts = new ConcurrentHashMap<>();
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
+    private final WaitLimit waitLimit = new WaitLimit();
     private volatile boolean closed;
     private volatile RunListener runListener = (task, outcome, tookNanos) -> {};
 
@@ -247,17 +249,16 @@ public final class TaskExecutor implements AutoCloseable {
             entry.leave();
         });
         runningAttempt.onStop(() -> finishWithoutRunning(runningAttempt, notStarted(runningAttempt)));
+        if (!entry.turn().isDone()) {
+            runningAttempt.markWaiting(() -> false); // The timer below ends this wait.
+        }
         long longestWait = KeyQueues.longestWait(runningAttempt.remaining()).toNanos();
         Timeouts.completeAfter(entry.turn().thenApply(turn -> true), false, longestWait)
                 .thenAccept(hasTurn -> {
                     if (hasTurn) {
                         startOnThread(runningAttempt, pool, decorator);
                     } else {
-                        // The delay keeps the caller from sending the attempt again for the rest of its time.
-                        Duration delay =
-                                Durations.min(runningAttempt.remaining().plusSeconds(1), Duration.ofDays(1));
-                        finishWithoutRunning(
-                                runningAttempt, new Outcome.Refused(Refusal.BUSY, entry.describeWait(), delay));
+                        finishWithoutRunning(runningAttempt, busyUntilDeadline(runningAttempt, entry.describeWait()));
                     }
                 });
     }
@@ -283,8 +284,8 @@ public final class TaskExecutor implements AutoCloseable {
                 // The next durable attempt starts as soon as this outcome is published, and can reuse this thread.
                 runningAttempt.releaseSlotWith(() -> pool.releaseSlotEarly(body));
                 pool.execute(task, body);
-            } else {
-                pool.execute(task, body);
+            } else if (pool.execute(task, body)) {
+                runningAttempt.markWaiting(() -> pool.remove(task, body));
             }
         } catch (RejectedExecutionException e) {
 
@@ -302,6 +303,20 @@ public final class TaskExecutor implements AutoCloseable {
             return new Outcome.Refused(Refusal.DRAINING, message);
         }
         return new Outcome.Refused(Refusal.BUSY, message, PAUSE_WHEN_BUSY);
+    }
+
+    private Outcome.Refused overloadRefusal(RunningAttempt runningAttempt) {
+        return busyUntilDeadline(
+                runningAttempt,
+                "node " + self.get().id() + " is overloaded: after " + Durations.format(runningAttempt.age())
+                        + " in its queue, the call had too little time left to finish. Make fewer calls, or raise the"
+                        + " timeout or the capacity (ha.executor.threads)");
+    }
+
+    /** Returns a refusal whose delay keeps the caller from sending the attempt here again for the rest of its time. */
+    private static Outcome.Refused busyUntilDeadline(RunningAttempt runningAttempt, String message) {
+        Duration delay = Durations.min(runningAttempt.remaining().plusSeconds(1), Duration.ofDays(1));
+        return new Outcome.Refused(Refusal.BUSY, message, delay);
     }
 
     /** Registers the attempt. If this node refuses the attempt, the outcome is already complete on return. */
@@ -336,6 +351,9 @@ public final class TaskExecutor implements AutoCloseable {
         long now = nanoTime.getAsLong();
         // Check admission again, because the state of the node may have changed while the attempt was queued.
         Outcome.Refused refused = admit(runningAttempt, runningAttempt.isDurable(), now);
+        if (refused == null && runningAttempt.hasReached(waitLimit, now)) {
+            refused = overloadRefusal(runningAttempt);
+        }
         if (refused != null || !runningAttempt.tryStart(now)) {
             finishWithoutRunning(runningAttempt, refused != null ? refused : notStarted(runningAttempt));
             return;
@@ -396,7 +414,11 @@ public final class TaskExecutor implements AutoCloseable {
         // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
         boolean timedOut = outcome instanceof Outcome.Cancelled
                 && runningAttempt.remaining().compareTo(task.timeout().dividedBy(10)) < 0;
-        runListener.finished(task, timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome, tookNanos);
+        Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
+        if (reported.showsDuration()) {
+            waitLimit.recordRun(task.name(), tookNanos, nanoTime.getAsLong());
+        }
+        runListener.finished(task, reported, tookNanos);
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);
     }
@@ -522,6 +544,9 @@ public final class TaskExecutor implements AutoCloseable {
             Throwable error = runningAttempt.engineError();
             if (error == null) {
                 stopIfOverdue(runningAttempt, now);
+                if (runningAttempt.hasReached(waitLimit, now) && runningAttempt.tryLeaveQueue()) {
+                    finishWithoutRunning(runningAttempt, overloadRefusal(runningAttempt));
+                }
             } else {
                 finishWithoutRunning(runningAttempt, new Outcome.Unknown("the executor failed with " + error, false));
                 log.error(

@@ -40,6 +40,7 @@ import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.KeyQueues;
+import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -108,6 +109,7 @@ class ExecutionTest {
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     private final RecordingObserver recorder = new RecordingObserver();
     private final KeyQueues keyQueues = new KeyQueues(2);
+    private final WaitLimit keyWaitLimit = new WaitLimit();
     private final List<Node> leaving = new ArrayList<>();
     private boolean stopped;
     private int depth;
@@ -166,7 +168,8 @@ class ExecutionTest {
                         node -> leaving.contains(node),
                         () -> nanos,
                         budget,
-                        keyQueues));
+                        keyQueues,
+                        keyWaitLimit));
     }
 
     private Execution pinnedTo(Node member) {
@@ -1007,6 +1010,53 @@ class ExecutionTest {
     }
 
     @Test
+    void aBusyNodeIsNotAskedAgainWhenItsRefusalCouldMissTheDeadline() {
+        Execution execution = execution("master");
+        Step.SendAttempt sent = tried(execution.next());
+        nanos = sent.attempt().deadlineNanos() - Duration.ofMillis(50).toNanos();
+
+        execution.onOutcome(n1, busy(Duration.ofMillis(10)));
+        pass(execution.next());
+
+        assertThat(thrown(execution.next())).isInstanceOf(TaskRejectedException.class);
+    }
+
+    @Test
+    void aCallWithRetryThatLostItsTimeInAQueueGetsOneNewDeadlineForTheOtherNodes() {
+        Execution execution = execution("retried");
+        List<Long> allottedSeconds = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            Step.SendAttempt sent = tried(execution.next());
+            allottedSeconds.add(
+                    Duration.ofNanos(sent.attempt().deadlineNanos() - nanos).toSeconds());
+            nanos = sent.attempt().deadlineNanos() - Duration.ofSeconds(1).toNanos();
+            execution.onOutcome(sent.node(), busy(Duration.ofMinutes(1)));
+        }
+        pass(execution.next());
+
+        assertThat(allottedSeconds).containsExactly(10L, 10L, 1L);
+        assertThat(thrown(execution.next())).isInstanceOf(TaskRejectedException.class);
+    }
+
+    @Test
+    void anOrderedCallIsRejectedIfItsTurnComesTooLateToFinish() {
+        Execution waiting = null;
+        for (int i = 0; i < 3; i++) {
+            Execution running = execution("ordered");
+            tried(running.next());
+            if (i == 2) {
+                waiting = execution("ordered");
+                assertThat(waiting.next()).isInstanceOf(Step.Wait.class);
+            }
+            nanos += Duration.ofSeconds(5).toNanos();
+            running.onOutcome(n1, new Outcome.Succeeded(null));
+        }
+
+        assertThat(thrown(waiting.next())).isInstanceOf(TaskRejectedException.class);
+        tried(execution("ordered").next());
+    }
+
+    @Test
     void inAMeltdownRetriesDoNotMultiplyTheLoad() {
         budget = new RetryBudget(0.2, 3, () -> nanos);
         int calls = 2000;
@@ -1048,23 +1098,14 @@ class ExecutionTest {
     }
 
     @Test
-    void theAttemptsOfALostNodeQueueForTheBudgetInsteadOfFailing() {
-        budget = new RetryBudget(0, 2, () -> nanos);
-        List<Execution> lost = new ArrayList<>();
-        for (int i = 0; i < 12; i++) {
-            Execution execution = execution("retried");
-            execution.onOutcome(tried(execution.next()).node(), DIED);
-            lost.add(execution);
-        }
+    void theLossOfANodeNeedsNoBudgetButATimeoutDoes() {
+        budget = new RetryBudget(0, 0, () -> nanos);
+        long start = nanos;
 
-        assertThat(lost.get(1).next()).isInstanceOf(Step.SendAttempt.class);
-        for (int i = 2; i < 12; i++) {
-            Step step = lost.get(i).next();
-            assertThat(step).isInstanceOf(Step.Wait.class);
-            assertThat(((Step.Wait) step).atMost().toMillis()).isBetween(500L * (i - 1), 500L * (i - 1) + 1);
-        }
-        pass(lost.get(11).next());
-        assertThat(tried(lost.get(11).next()).node()).isEqualTo(n2);
+        assertThat(allEndWith(execution("retried"), DIED)).containsExactly("n1", "n2", "n3");
+        assertThat(allEndWith(execution("retried"), INTERRUPTED)).hasSize(Execution.MAX_RERUNS + 3);
+        assertThat(nanos).as("no retry has waited").isEqualTo(start);
+        assertThat(allEndWith(execution("retried"), TIMED_OUT)).hasSize(1);
     }
 
     @Test

@@ -79,31 +79,11 @@ class RetryBudgetTest {
     }
 
     @Test
-    void aRetryThatCanWaitReservesFutureCredit() {
-        RetryBudget budget = budget(0.2, 2);
-        assertThat(budget.reserve(Duration.ofSeconds(5))).isZero();
-        assertThat(budget.reserve(Duration.ofSeconds(5))).isZero();
-
-        for (int i = 1; i <= 10; i++) {
-            assertThat(budget.reserve(Duration.ofSeconds(5)).toMillis()).isBetween(500L * i, 500L * i + 1);
-        }
-
-        assertThat(budget.reserve(Duration.ofSeconds(5))).isNegative();
-        assertThat(budget.tryAcquire(false)).isFalse();
-        assertThat(budget.denied()).isEqualTo(2);
-        pass(Duration.ofSeconds(5));
-        assertThat(budget.tryAcquire(false)).isFalse();
-        pass(Duration.ofMillis(510));
-        assertThat(budget.tryAcquire(false)).isTrue();
-    }
-
-    @Test
     void nothingIsTriedAgainWhereBothAreZero() {
         RetryBudget budget = budget(0, 0);
         budget.recordCall();
         pass(Duration.ofSeconds(10));
 
         assertThat(budget.tryAcquire(false)).isFalse();
-        assertThat(budget.reserve(Duration.ofHours(1))).isNegative();
     }
 }

@@ -41,6 +41,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
+import org.hatask.internal.execute.pool.TaskPools;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -106,6 +107,7 @@ class TaskExecutorTest {
     private final AtomicLong heldEpoch = new AtomicLong();
     private final AtomicLong skippedNanos = new AtomicLong();
     private final AtomicInteger watchdogErrors = new AtomicInteger();
+    private volatile long frozenNanos;
     private Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
     private final RecordingObserver recorder = new RecordingObserver();
@@ -135,7 +137,7 @@ class TaskExecutorTest {
         if (Thread.currentThread().getName().startsWith("ha-watchdog-") && watchdogErrors.getAndDecrement() > 0) {
             throw new OutOfMemoryError("from the test");
         }
-        return System.nanoTime() + skippedNanos.get();
+        return frozenNanos != 0 ? frozenNanos : System.nanoTime() + skippedNanos.get();
     }
 
     private void pass(Duration time) {
@@ -500,6 +502,88 @@ class TaskExecutorTest {
         assertRefused(outcome, Refusal.NOT_MASTER);
         assertThat(desk.entered.getCount()).isOne();
         assertThat(executor.inFlight()).isZero();
+    }
+
+    /** Lets one call run for this long while a second call with the given time waits, and returns the second outcome. */
+    private CompletableFuture<Outcome> queuedBehind(Duration run, Duration time) {
+        CompletableFuture<Void> queued = new CompletableFuture<>();
+        Callable<Object> body = () -> {
+            queued.join();
+            pass(run);
+            return null;
+        };
+        // Deep calls use the pool with one thread, also if they are local.
+        CompletableFuture<Outcome> first = local(deepAttempt(run.plus(LONG)), body);
+        CompletableFuture<Outcome> second = local(deepAttempt(time), () -> null);
+        queued.complete(null);
+        first.join();
+        return second;
+    }
+
+    private Attempt deepAttempt(Duration time) {
+        return new Attempt(
+                Tasks.of(Desk.class, "hold"),
+                "t1",
+                1,
+                Partition.CLUSTER,
+                0,
+                nanoTime() + time.toNanos(),
+                "n7",
+                "",
+                Trace.NONE,
+                TaskPools.MAX_SHALLOW_DEPTH + 1,
+                CallKeys.NONE);
+    }
+
+    @Test
+    void aQueuedCallThatCannotFinishInTimeIsRefusedUntilTheTaskIsFastAgain() {
+        for (int i = 0; i < 3; i++) {
+            local(attempt("hold", LONG.multipliedBy(2), 0), () -> {
+                        pass(LONG);
+                        return null;
+                    })
+                    .join();
+        }
+        Duration time = Duration.ofSeconds(90);
+
+        assertThat(queuedBehind(LONG, time))
+                .succeedsWithin(LONG)
+                .isInstanceOfSatisfying(Outcome.Refused.class, refused -> {
+                    assertThat(refused.message()).contains("n1 is overloaded");
+                    assertThat(refused.retryAfter()).isGreaterThan(Duration.ofSeconds(20));
+                });
+        assertThat(queuedBehind(Duration.ofSeconds(1), LONG.dividedBy(2)))
+                .succeedsWithin(LONG)
+                .isInstanceOf(Outcome.Succeeded.class);
+    }
+
+    @Test
+    void anIdleExecutorStartsACallWithLessTimeThanItsTaskHasNeeded() {
+        for (int i = 0; i < 3; i++) {
+            local(attempt("context", LONG.multipliedBy(3), 0), () -> {
+                        pass(LONG.multipliedBy(2));
+                        return null;
+                    })
+                    .join();
+        }
+
+        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+                .succeedsWithin(LONG)
+                .isInstanceOf(Outcome.Succeeded.class);
+    }
+
+    @Test
+    void aCallBehindAHangingCallIsRefusedBeforeItsDeadline() throws InterruptedException {
+        executor.submit(attempt("hold", LONG.multipliedBy(2), 0), () -> new Object[] {"a"});
+        desk.entered.await();
+        Attempt late = attempt("hold");
+        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
+
+        frozenNanos = late.deadlineNanos() - Duration.ofMillis(100).toNanos();
+
+        assertThat(waiting).succeedsWithin(Duration.ofSeconds(20));
+        assertRefused(waiting, Refusal.BUSY);
+        assertThat(executor.queued()).isZero();
     }
 
     @Test

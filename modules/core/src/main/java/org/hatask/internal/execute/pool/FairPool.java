@@ -67,38 +67,44 @@ public final class FairPool {
     /**
      * Runs the job as soon as its task has a free slot.
      *
+     * @return whether the job must wait for another job to finish
      * @throws RejectedExecutionException if the pool is closed
      */
-    public void execute(String task, Runnable body) {
-
+    public boolean execute(String task, Runnable body) {
+        boolean mustWait;
         synchronized (queuesByTask) {
             if (closed) {
                 throw new RejectedExecutionException("The pool is closed");
             }
 
-            queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>()).add(body);
+            Deque<Runnable> queue = queuesByTask.computeIfAbsent(task, name -> new ArrayDeque<>());
+            queue.add(body);
+            mustWait = queue.size() > slots.available(task);
             waitingCount++;
             PoolJob ownJob = currentJob.get();
             // If the current thread has released its slot early, its job is about to return, so that thread can take
             // the new job.
             if (isWakingThread || (ownJob != null && ownJob.slotReleased) || !slots.hasAvailable(task)) {
-                return; // A waking thread, or the next thread to finish, will take the job.
+                return mustWait; // A waking thread, or the next thread to finish, will take the job.
             }
             isWakingThread = true;
         }
         wake();
+        return mustWait;
     }
 
-    /** Removes the job from the queue, unless the job has already started. */
-    public void remove(String task, Runnable body) {
+    /** Removes the job from the queue. Returns false if the job is no longer there. */
+    public boolean remove(String task, Runnable body) {
         synchronized (queuesByTask) {
             Deque<Runnable> queue = queuesByTask.get(task);
-            if (queue != null && queue.remove(body)) {
-                waitingCount--;
-                if (queue.isEmpty()) {
-                    queuesByTask.remove(task);
-                }
+            if (queue == null || !queue.remove(body)) {
+                return false;
             }
+            waitingCount--;
+            if (queue.isEmpty()) {
+                queuesByTask.remove(task);
+            }
+            return true;
         }
     }
 
