@@ -27,7 +27,7 @@ public final class Benchmarks {
             usage: verification/benchmarks/run <benchmark> [--<option>=<value> …]
 
               calls       throughput, latency and CPU time of remote calls, compared with raw sockets, Dubbo, Hazelcast, Ignite, RestClient
-              mixed       latency of short calls while long and large calls are running
+              mixed       latency of short calls while long and large calls are running, and recovery from overload
               node-death  failed and delayed calls when one of three servers is killed
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)

@@ -181,6 +181,10 @@ final class LoadGenerator implements AutoCloseable {
         return times;
     }
 
+    Overload runOverload(boolean onMaster, int peakSeconds) throws Exception {
+        return Overload.measure(caller, threads, onMaster, peakSeconds);
+    }
+
     /** Makes concurrent long calls, retries each until it succeeds, and returns their start times. */
     String runLongCalls(int calls, int millis) throws Exception {
         List<Future<String>> running = new ArrayList<>();

@@ -6,7 +6,10 @@ import java.util.Locale;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Rounds;
 
-/** Measures the latency of short calls while long calls occupy the same servers and large calls use the same connections. */
+/**
+ * Measures the latency of short calls while long calls occupy the same servers and large calls use the same connections. Then measures
+ * HA Task under {@link Overload}.
+ */
 public final class MixedBenchmark {
 
     private static final String ALONE = "alone";
@@ -22,21 +25,57 @@ public final class MixedBenchmark {
         int rounds = arguments.number("rounds", 3, 1);
         int millis = arguments.number("millis", 2500, 100);
         int perSecond = arguments.number("per-second", 800, 1);
-        int slots = Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
-        int longCallers = arguments.number("resting", 2 * ProcessGroup.SERVERS * slots, 1);
+        int longCallers = arguments.number("resting", 2 * ProcessGroup.SERVERS * Overload.THREADS, 1);
         int longMillis = arguments.number("rest-millis", 2000, 1);
         int largePerSecond = arguments.number("large-per-second", 20, 1);
         int largeBytes = arguments.number("large-bytes", 1 << 20, 1);
         int warmUpSeconds = arguments.number("warm-up-seconds", 12, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task,dubbo,hazelcast"));
         List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
+        List<String> scenarios =
+                List.of(arguments.text("scenarios", "latency,overload").split(","));
+        int peakSeconds = arguments.number("peak-seconds", 5, 1);
         arguments.rejectUnknownOptions();
+        if (!List.of("latency", "overload").containsAll(scenarios)) {
+            throw new IllegalArgumentException("--scenarios is " + scenarios + " but must list latency or overload.");
+        }
         List<LoadGenerator.Mix> mixes = List.of(
                 new LoadGenerator.Mix(millis, perSecond, 0, 0, 0, 0),
                 new LoadGenerator.Mix(millis, perSecond, longCallers, longMillis, 0, 0),
                 new LoadGenerator.Mix(millis, perSecond, 0, 0, largePerSecond, largeBytes),
                 new LoadGenerator.Mix(millis, perSecond, longCallers, longMillis, largePerSecond, largeBytes));
-        new MixedBenchmark().run(rounds, contenders, mixes, warmUpSeconds, javaOptions);
+        if (scenarios.contains("latency")) {
+            new MixedBenchmark().run(rounds, contenders, mixes, warmUpSeconds, javaOptions);
+        }
+        if (scenarios.contains("overload")) {
+            measureOverload(rounds, contenders, peakSeconds, javaOptions);
+        }
+    }
+
+    private static void measureOverload(
+            int rounds, List<Contenders> contenders, int peakSeconds, List<String> javaOptions) throws Exception {
+        List<String> columns = List.of("goodput, %", "recovery, s", "NOT_RUN", "other failures");
+        Rounds figures = new Rounds();
+        for (Contenders contender : contenders) {
+            if (contender != Contenders.HA_TASK && contender != Contenders.BEFORE) {
+                continue;
+            }
+            try (ProcessGroups groups = new ProcessGroups()) {
+                ChildProcess caller = groups.start(contender, javaOptions).caller();
+                for (int round = 1; round <= rounds; round++) {
+                    for (boolean onMaster : List.of(true, false)) {
+                        Overload peak =
+                                Overload.parse(caller.request("overload " + (onMaster ? 1 : 0) + " " + peakSeconds));
+                        String name = contender.title() + (onMaster ? ", MASTER" : ", ANY");
+                        figures.add(name, columns.get(0), peak.goodputPercent());
+                        figures.add(name, columns.get(1), peak.recoverySeconds());
+                        figures.add(name, columns.get(2), peak.notRun());
+                        figures.add(name, columns.get(3), peak.otherFailures());
+                    }
+                }
+            }
+        }
+        Rounds.print("a peak of " + peakSeconds + " s", "%.1f", figures.subjects(), columns, figures::median);
     }
 
     private void run(
