@@ -1,12 +1,15 @@
 package org.hatask.internal.autoconfigure;
 
+import java.util.stream.Stream;
 import org.hatask.internal.balance.CandidateSupplier;
 import org.hatask.internal.balance.TaskLoadBalancer;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Primary;
 
 /**
  * Configures Spring Cloud LoadBalancer's child context for the service {@code ha-task}, whose instances are the nodes
@@ -16,7 +19,9 @@ import org.springframework.context.annotation.Bean;
  */
 class HaLoadBalancerConfiguration {
 
+    /** Is primary, so that it also wins over a primary supplier in the application's own context. */
     @Bean
+    @Primary
     @ConditionalOnMissingBean(value = ServiceInstanceListSupplier.class, search = SearchStrategy.CURRENT)
     ServiceInstanceListSupplier candidateSupplier() {
         return new CandidateSupplier();
@@ -29,5 +34,19 @@ class HaLoadBalancerConfiguration {
     @ConditionalOnMissingBean(value = ReactorServiceInstanceLoadBalancer.class, search = SearchStrategy.CURRENT)
     ReactorServiceInstanceLoadBalancer taskLoadBalancer() {
         return new TaskLoadBalancer();
+    }
+
+    /** Overrules the application's defaults for all services. Their beans are defined after this one, which must stay last. */
+    @Bean
+    static BeanFactoryPostProcessor ignoreDefaults() {
+        return beans -> Stream.of(beans.getBeanDefinitionNames())
+                .dropWhile(name -> !name.equals("ignoreDefaults"))
+                .filter(name -> beans.isTypeMatch(name, ServiceInstanceListSupplier.class)
+                        || beans.isTypeMatch(name, ReactorServiceInstanceLoadBalancer.class))
+                .map(beans::getBeanDefinition)
+                .forEach(definition -> {
+                    definition.setPrimary(false);
+                    definition.setFallback(true);
+                });
     }
 }

@@ -27,7 +27,9 @@ import org.hatask.spi.CandidateRequest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.CustomScopeConfigurer;
 import org.springframework.boot.SpringBootConfiguration;
@@ -45,10 +47,14 @@ import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClient;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClients;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+import org.springframework.cloud.loadbalancer.core.RandomLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
+import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
 import org.springframework.context.support.SimpleThreadScope;
@@ -272,6 +278,46 @@ class HaAutoConfigurationTest {
                                     .limit(3))
                             .containsOnly(nodes.get(0));
                 });
+    }
+
+    /** The strategy and the instances for all services of an application. */
+    static class ForAllServices {
+        @Bean
+        @Primary
+        ServiceInstanceListSupplier discovered() {
+            return ServiceInstanceListSuppliers.from("any");
+        }
+
+        @Bean
+        @Primary
+        ReactorServiceInstanceLoadBalancer random(ObjectProvider<ServiceInstanceListSupplier> instances) {
+            return new RandomLoadBalancer(instances, "any");
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @LoadBalancerClients(defaultConfiguration = ForAllServices.class)
+    static class WithDefaultStrategy {}
+
+    @ParameterizedTest
+    @ValueSource(classes = {WithDefaultStrategy.class, ForAllServices.class})
+    void theApplicationsDefaultStrategyAppliesOnlyToItsOwnServices(Class<?> defaults) {
+        List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
+        runner.withUserConfiguration(WithDesk.class, defaults).run(context -> {
+            assertThat(threeChoices(context.getBean(Engine.class), nodes)).containsExactlyInAnyOrderElementsOf(nodes);
+            assertThat(context.getBean(LoadBalancerClientFactory.class).getInstance("orders"))
+                    .isInstanceOf(RandomLoadBalancer.class);
+        });
+        runner.withUserConfiguration(WithDesk.class, defaults, WithOwnStrategy.class)
+                .run(context -> assertThat(threeChoices(context.getBean(Engine.class), nodes))
+                        .containsOnly(nodes.get(2)));
+    }
+
+    private static List<Node> threeChoices(Engine engine, List<Node> nodes) {
+        TaskDefinition any = engine.tasks().find("desk.any").orElseThrow();
+        return Stream.generate(() -> engine.chooser().choose(any, null, nodes).orElseThrow())
+                .limit(3)
+                .toList();
     }
 
     private static Node node(String id) {
