@@ -16,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopConfigException;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.cloud.context.scope.refresh.RefreshScope;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -87,11 +89,11 @@ public final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         ENGINE_BEAN_NAMES.forEach(name -> beans.registerDependentBean(name, beanName));
         if (ScopedProxyUtils.isScopedTarget(beanName)
                 && beans.containsBean(ScopedProxyUtils.getOriginalBeanName(beanName))) {
-            return behindScopedProxy(bean, ScopedProxyUtils.getOriginalBeanName(beanName), target);
+            return behindScopedProxy(bean, beanName, target);
         }
         Map<Method, TaskDefinition> tasks = definitions(beanName, target);
         return intercepted(
-                bean, beanName, target, new HaTaskInterceptor(tasks, engine, TestSupport.spyBeingStubbed(bean)));
+                bean, beanName, target, new HaTaskInterceptor(tasks, engine, TestSupport.spyBeingStubbed(bean), false));
     }
 
     /** A mock is not intercepted, because Mockito's stubbing and verification work only on the test's thread. */
@@ -99,15 +101,40 @@ public final class HaTaskBeanPostProcessor implements BeanPostProcessor {
         return standalone.getAsBoolean() && TestSupport.isMock(bean) && !TestSupport.isSpy(bean);
     }
 
-    /** Checks the target of a scoped proxy, which needs no interceptor, because the proxy dispatches the tasks. */
-    private Object behindScopedProxy(Object bean, String proxyName, Class<?> target) {
-        if (!TaskRegistrar.isIntercepted(beans.getBean(proxyName))) {
+    /** Returns the product of a factory bean. Spring Cloud hides its scoped proxies from post-processors, so they are intercepted here. */
+    Object productOf(String beanName) {
+        Object product = beans.getBean(beanName);
+        synchronized (product) {
+            boolean hidden = product instanceof ScopedObject && !TaskRegistrar.isIntercepted(product);
+            return hidden && isRefreshable(ScopedProxyUtils.getTargetBeanName(beanName))
+                    ? postProcessAfterInitialization(product, beanName)
+                    : product;
+        }
+    }
+
+    /** Returns whether Spring Cloud replaces the bean at a refresh. All callers share such a bean. */
+    boolean isRefreshable(String beanName) {
+        String scope = String.valueOf(beans.getMergedBeanDefinition(beanName).getScope());
+        return beans.getRegisteredScope(scope) instanceof RefreshScope;
+    }
+
+    /**
+     * Checks the target of a scoped proxy, which dispatches the tasks. The proxy of a refreshable bean calls its target by
+     * reflection, so a second interceptor must bring the target's advice under the rules for tasks.
+     */
+    private Object behindScopedProxy(Object bean, String beanName, Class<?> target) {
+        String proxyName = ScopedProxyUtils.getOriginalBeanName(beanName);
+        if (!TaskRegistrar.isIntercepted(productOf(proxyName))) {
             throw new InvalidTaskException(
                     "Bean '" + proxyName + "' of " + target.getName()
                             + " has tasks, but its declared type hides them from its scoped proxy.",
                     "Let its @Bean method return " + target.getName() + " or an interface with @HaTask methods.");
         }
-        return bean;
+        if (!(bean instanceof Advised) || !isRefreshable(beanName)) {
+            return bean;
+        }
+        Map<Method, TaskDefinition> tasks = definitions(proxyName, target);
+        return intercepted(bean, proxyName, target, new HaTaskInterceptor(tasks, engine, () -> null, true));
     }
 
     private Object intercepted(Object bean, String beanName, Class<?> target, MethodInterceptor interceptor) {

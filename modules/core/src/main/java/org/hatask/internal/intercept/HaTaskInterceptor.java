@@ -41,6 +41,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private final Map<Method, TaskDefinition> tasks;
     private final Supplier<Services> engine;
     private final Supplier<@Nullable Object> spyBeingStubbed;
+    private final boolean onlyExecutes;
     private final AdviceChain advice = new AdviceChain(this);
     private final Map<Method, Optional<TaskDefinition>> taskByCalledMethod = new ConcurrentHashMap<>();
 
@@ -67,9 +68,16 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             SubmissionCheck submissionCheck,
             CallerContext callerContext) {}
 
-    /** @param spyBeingStubbed supplies the target while a test stubs one of its methods, which starts no task; otherwise null */
+    /**
+     * @param spyBeingStubbed supplies the target while a test stubs one of its methods, which starts no task; otherwise null
+     * @param onlyExecutes whether an outer proxy has already dispatched all calls
+     */
     public HaTaskInterceptor(
-            Map<Method, TaskDefinition> tasks, Supplier<Services> engine, Supplier<@Nullable Object> spyBeingStubbed) {
+            Map<Method, TaskDefinition> tasks,
+            Supplier<Services> engine,
+            Supplier<@Nullable Object> spyBeingStubbed,
+            boolean onlyExecutes) {
+        this.onlyExecutes = onlyExecutes;
         this.spyBeingStubbed = spyBeingStubbed;
         this.tasks = Map.copyOf(tasks);
         this.engine = engine;
@@ -81,7 +89,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (task == null) {
             return invocation.proceed();
         }
-        if (engine.get().invoker().consumeMarker(task)) {
+        if (onlyExecutes || engine.get().invoker().consumeMarker(task)) {
             return advice.execute(invocation);
         }
         Object spy = spyBeingStubbed.get();

@@ -171,14 +171,14 @@ public final class TaskRegistrar {
         String scope = beans.containsBeanDefinition(definitionName)
                 ? String.valueOf(beans.getMergedBeanDefinition(definitionName).getScope())
                 : BeanDefinition.SCOPE_SINGLETON;
-        if (!SHARED_SCOPES.contains(scope)) {
+        if (!SHARED_SCOPES.contains(scope) && !processor.isRefreshable(definitionName)) {
             throw new InvalidTaskException(
                     "Bean '" + beanName + "' of "
                             + ClassUtils.getUserClass(type).getName()
                             + " has tasks but is of the scope '" + scope
-                            + "'. The state of such a bean belongs to one caller and is not available on the node that "
+                            + "'. The state of such a bean may belong to one caller, and is then not available on the node that "
                             + "executes the task.",
-                    "Move the methods with @HaTask to a singleton, and pass the required state as arguments.");
+                    "Move the methods with @HaTask to a singleton or a @RefreshScope bean, and pass the required state as arguments.");
         }
     }
 
@@ -214,7 +214,7 @@ public final class TaskRegistrar {
         Object bean = beans.containsSingleton(beanName) ? beans.getSingleton(beanName) : null;
         if (bean instanceof FactoryBean<?> factory) {
             // The bean name refers to the factory's product, such as a scoped proxy.
-            bean = factory.isSingleton() ? beans.getBean(beanName) : null;
+            bean = factory.isSingleton() ? processor.productOf(beanName) : null;
         }
         if (bean == null) {
             return;
