@@ -108,7 +108,8 @@ class SamplesTest {
                 : new PropertiesPropertySourceLoader().load("sample", text)) {
             environment.getPropertySources().addFirst(source);
             for (String name : ((EnumerablePropertySource<?>) source).getPropertyNames()) {
-                if (!isKnown(name)) {
+                // DruidTest binds the properties of Druid.
+                if (!isKnown(name) && !name.startsWith("spring.datasource.druid.")) {
                     mistakes.add(sample + ": there is no property " + name);
                 }
             }

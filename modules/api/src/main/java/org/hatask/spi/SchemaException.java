@@ -1,18 +1,19 @@
 package org.hatask.spi;
 
+import org.hatask.TaskStoreException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Signals that tables of HA Task are missing, inaccessible or of another version, or that the database is not supported. Nothing was
- * written, and the call may be repeated when the tables are corrected.
+ * Signals that tables of HA Task are missing, inaccessible or of another version, that the database is not supported, or that a
+ * statement was rejected. This is no outage. Nothing was written, and the call may be repeated when the cause is corrected.
  */
-public class SchemaException extends StoreUnavailableException {
+public class SchemaException extends TaskStoreException {
 
     /**
      * Creates the exception.
      *
      * @param problem the data source and the error of the database
-     * @param remedy how to correct the tables
+     * @param remedy how to correct the cause
      */
     public SchemaException(String problem, String remedy, @Nullable Throwable cause) {
         super(problem, remedy, cause);

@@ -10,9 +10,4 @@ public class StoreUnavailableException extends TaskStoreException {
     public StoreUnavailableException(String message, @Nullable Throwable cause) {
         super(message, cause);
     }
-
-    /** Creates the exception with a problem, its remedy and an optional cause. */
-    protected StoreUnavailableException(String problem, String remedy, @Nullable Throwable cause) {
-        super(problem, remedy, cause);
-    }
 }

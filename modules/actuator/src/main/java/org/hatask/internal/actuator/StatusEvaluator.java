@@ -300,7 +300,7 @@ final class StatusEvaluator {
                         : critical(
                                 Runbook.DURABLE_STORE_SILENT,
                                 null,
-                                "The task store does not respond: " + outage.problem(),
+                                "The task store " + outage.problem(),
                                 outage.since(),
                                 "Check the database that stores the tasks. Durable tasks wait and are not lost"));
         if (durable.wentBackAt() != null) {
@@ -572,8 +572,8 @@ final class StatusEvaluator {
             warn(
                     Runbook.COORDINATION_LOST,
                     null,
-                    (isDatabase() ? "The database" : "ZooKeeper") + " is unreachable (" + coordination.state()
-                            + "). Master and members are shown as last known",
+                    (isDatabase() ? "Coordination in the database is interrupted (" : "ZooKeeper is unreachable (")
+                            + coordination.state() + "). Master and members are shown as last known",
                     coordination.since(),
                     "Check that " + (isDatabase() ? "the database" : "a majority of the ZooKeeper servers")
                             + " is running and reachable at " + coordination.connectString());

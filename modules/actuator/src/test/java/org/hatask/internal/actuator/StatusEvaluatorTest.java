@@ -300,13 +300,16 @@ class StatusEvaluatorTest {
                 TaskCategory.MASTER,
                 "n2 is master and cannot be reached",
                 "A master is elected when the database is reachable again");
-        assertThat(texts(status, Severity.WARNING)).singleElement().asString().contains("The database is unreachable");
+        assertThat(texts(status, Severity.WARNING))
+                .singleElement()
+                .asString()
+                .contains("Coordination in the database is interrupted");
     }
 
     @Test
     void aStoreOfDurableTasksThatDoesNotAnswerKeepsThemFromRunning() {
         durable = new DurableStatus(
-                new TaskStoreOutage(NOON, "connection refused"),
+                new TaskStoreOutage(NOON, "does not respond: connection refused"),
                 null,
                 Map.of(),
                 List.of(),

@@ -5,7 +5,6 @@ import java.sql.SQLNonTransientConnectionException;
 import java.sql.SQLRecoverableException;
 import java.sql.SQLTransientConnectionException;
 import java.util.List;
-import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.spi.StoreUnavailableException;
@@ -25,8 +24,6 @@ public final class DatabaseOutages {
     /** MySQL and MariaDB have only general states for a read-only server and a killed connection, so the vendor code is added. */
     private static final Set<String> MYSQL_ERRORS = Set.of("HY000/1290", "HY000/1836", "70100/1927");
 
-    private static final String TRANSACTION_ABORTED = "25P02";
-
     private static final Set<String> CONNECTION_ERRORS = Set.of(
             "org.springframework.dao.DataAccessResourceFailureException",
             "org.springframework.dao.RecoverableDataAccessException",
@@ -43,20 +40,14 @@ public final class DatabaseOutages {
                 .filter(SQLException.class::isInstance)
                 .map(SQLException.class::cast)
                 .toList();
-        List<String> states = errors.stream()
-                .map(SQLException::getSQLState)
-                .filter(Objects::nonNull)
-                .toList();
-        if (failed.isCausedBy(StoreUnavailableException.class)) {
-            // A transaction is aborted by an earlier error of the task itself.
-            return !states.contains(TRANSACTION_ABORTED);
-        }
-        if (errors.stream().anyMatch(DatabaseOutages::isOutage)) {
+        if (failed.isCausedBy(StoreUnavailableException.class)
+                || errors.stream().anyMatch(DatabaseOutages::isOutage)) {
             return true;
         }
         // A pool closes a broken connection. The rollback then fails without a state, and hides the first exception.
         boolean closedByPool = !errors.isEmpty() && hasCause(failed, TRANSACTION_ERRORS);
-        return states.isEmpty() && (closedByPool || hasCause(failed, CONNECTION_ERRORS));
+        return errors.stream().allMatch(error -> error.getSQLState() == null)
+                && (closedByPool || hasCause(failed, CONNECTION_ERRORS));
     }
 
     private static boolean isOutage(SQLException error) {

@@ -8,6 +8,7 @@ import java.sql.SQLTransientConnectionException;
 import java.util.List;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.spi.SchemaException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -40,6 +41,14 @@ class RetryPolicyTest {
 
         assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 1, true))
                 .isEqualTo(attempts);
+    }
+
+    @Test
+    void aMissingTableOfTheTaskStoreIsNoOutage() {
+        Outcome.Failed failed = Outcome.Failed.of(new SchemaException("", "", new SQLException("", "42P01")));
+
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 1, true))
+                .isOne();
     }
 
     @Test

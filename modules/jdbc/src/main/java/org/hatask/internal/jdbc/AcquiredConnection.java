@@ -26,7 +26,8 @@ record AcquiredConnection(DedicatedConnection connection, Runnable release, Runn
             if (connection.isClosed() || SqlStates.isReadOnly(e)) {
                 onFailover.run();
             }
-            throw e;
+            // Pools report a closed connection without a state, which would look like a rejected statement.
+            throw e.getSQLState() == null && connection.isClosed() ? new SQLException(e.getMessage(), "08003", e) : e;
         } catch (Error e) {
             intact = false;
             throw e;

@@ -33,9 +33,9 @@ public final class SqlStates {
         return hasStatePrefix(e, "40");
     }
 
-    /** Returns whether a table or column is missing, or the user lacks the privilege for the access. */
+    /** Returns whether a schema, a table or a column is missing, or the user lacks the privilege for the access. */
     public static boolean isSchemaError(SQLException e) {
-        return hasStatePrefix(e, "42");
+        return hasStatePrefix(e, "42") || hasStatePrefix(e, "3D") || hasStatePrefix(e, "3F");
     }
 
     /** Returns whether a write was rejected because the session or the server is read-only. Nothing was written. */

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.text.OneLine;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -102,7 +103,7 @@ final class Scheduler {
                 submit(schedule, Schedule.RunKind.PLANNED, schedule.timetable().next());
             }
             return schedule == null || schedule.run() == null;
-        } catch (StoreUnavailableException e) {
+        } catch (StoreUnavailableException | SchemaException e) {
             throw e;
         } catch (RuntimeException e) {
             log.warn("Schedule {} could not be advanced, which is retried: {}", key, e.toString());

@@ -24,6 +24,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -187,7 +188,7 @@ final class ChangeWriter implements AutoCloseable {
                 log.info("Writes of durable tasks to the task store succeed again");
             }
             return;
-        } catch (StoreUnavailableException e) {
+        } catch (StoreUnavailableException | SchemaException e) {
             if (backoffMillis == 0) {
                 log.warn(
                         "{} state changes of durable tasks could not be written to the task store; retrying: {}",
@@ -243,7 +244,7 @@ final class ChangeWriter implements AutoCloseable {
             if (!batch.isEmpty()) {
                 checkSkipped(batch);
             }
-        } catch (StoreUnavailableException | OutOfMemoryError e) {
+        } catch (StoreUnavailableException | SchemaException | OutOfMemoryError e) {
             throw e;
         } catch (RuntimeException | Error e) {
             // A step that throws, or a record that the store rejects, must not fail the other changes.

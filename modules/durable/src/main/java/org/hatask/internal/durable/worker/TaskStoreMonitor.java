@@ -51,7 +51,7 @@ public final class TaskStoreMonitor {
         if (ended != null) {
             outage = null;
             log.info(
-                    "The task store responds again after an outage of {}",
+                    "The task store responds again after {}",
                     Durations.format(
                             Duration.between(ended.since(), clock.instant()).truncatedTo(ChronoUnit.SECONDS)));
         }
@@ -65,7 +65,7 @@ public final class TaskStoreMonitor {
     /** Detects a renewal that hangs, because a request may block for many seconds before failing. Called four times a second. */
     synchronized void tick() {
         if (requestPending && ++ticksSinceRequest == TICKS_UNTIL_OUTAGE) {
-            recordOutage("no response for 3s");
+            recordOutage("does not respond: no response for 3s");
         }
     }
 
@@ -73,9 +73,7 @@ public final class TaskStoreMonitor {
         TaskStoreOutage before = outage;
         outage = new TaskStoreOutage(before == null ? clock.instant() : before.since(), problem);
         if (before == null) {
-            log.warn(
-                    "The task store does not respond: {}. This node starts no durable tasks until the store recovers",
-                    problem);
+            log.warn("The task store {}. This node starts no durable tasks until the store recovers", problem);
         }
     }
 

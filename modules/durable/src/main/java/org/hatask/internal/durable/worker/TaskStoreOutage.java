@@ -5,24 +5,25 @@ import java.time.Instant;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 
 /**
- * A period in which the task store does not respond to this node.
+ * A period in which the task store does not respond to this node, or rejects the renewals of its lease.
  *
  * @param since when the outage was detected, by this node's clock
- * @param problem the most recent error message
+ * @param problem completes the sentence "The task store …", with the most recent error message
  */
 public record TaskStoreOutage(Instant since, String problem) {
 
     private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
-    /** Repeats the call until the store responds, the caller is stopped or the thread is interrupted. */
+    /** Repeats the call until the store responds and accepts it, the caller is stopped or the thread is interrupted. */
     public static <T> T outlast(Supplier<T> call, BooleanSupplier isStopped) {
         while (true) {
             try {
                 return call.get();
-            } catch (StoreUnavailableException e) {
+            } catch (StoreUnavailableException | SchemaException e) {
                 if (isStopped.getAsBoolean()) {
                     throw e;
                 }

@@ -10,6 +10,7 @@ import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -110,7 +111,8 @@ public final class WorkerLease {
                 GuardedScheduler.logFailure(e);
             }
             // Keep the thread running. The next renewal may succeed, and no task starts without a lease.
-            storeMonitor.onFailure(String.valueOf(e.getMessage()));
+            storeMonitor.onFailure((e instanceof StoreUnavailableException ? "does not respond: " : "cannot be used: ")
+                    + e.getMessage());
             unsettle();
             return false;
         }

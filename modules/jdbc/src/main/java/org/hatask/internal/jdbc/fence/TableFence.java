@@ -222,7 +222,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
                 throw tableProblem(e);
             }
             log.warn(
-                    "The fence table {} could not be checked at startup, because its database is unreachable. Startup "
+                    "The fence table {} could not be checked at startup. Startup "
                             + "continues. Calls of JdbcFence.pass fail while the database is unreachable or the table "
                             + "is missing. Check the data source. Cause: {}",
                     table,

@@ -6,6 +6,7 @@ import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.text.Durations;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.DataAccessException;
@@ -24,12 +25,14 @@ public record SqlErrors(JdbcStoreSettings settings) {
     private static final Set<String> PACKET_EXCEPTIONS = Set.of(
             "com.mysql.cj.jdbc.exceptions.PacketTooBigException", "org.mariadb.jdbc.export.MaxAllowedPacketException");
 
+    /** The SQL states for an unsupported feature, an exceeded limit of the database, and an exception of a trigger. */
+    private static final String REJECTED_STATEMENT = "(0A|54|45|P0)...";
+
     private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
 
     /**
-     * Translates the error of a failed statement. The error is permanent only if the database rejects the values. Every
-     * other error may be temporary. For example, MariaDB reports a temporarily read-only server with a general SQL
-     * state.
+     * Translates the error of a failed statement. Every error that is no known rejection counts as an outage. For example,
+     * MariaDB reports a temporarily read-only server with a general SQL state.
      */
     public TaskStoreException translate(SQLException e, @Nullable Database database) {
         DataAccessException translated = TRANSLATOR.translate("durable tasks", null, e);
@@ -37,8 +40,18 @@ public record SqlErrors(JdbcStoreSettings settings) {
             return settings.schema()
                     .problem(settings.dataSourceName(), database == null ? Database.OTHER : database, e);
         }
-        boolean rejected = translated instanceof DataIntegrityViolationException || isTooLarge(e);
-        return rejected ? new TaskStoreException(describe("rejected the data", e), e) : unavailable(e);
+        boolean abortedByEarlierError = "25P02".equals(e.getSQLState());
+        if (translated instanceof DataIntegrityViolationException || isTooLarge(e) || abortedByEarlierError) {
+            return new TaskStoreException(describe("rejected the data", e), e);
+        }
+        // Drivers give their errors a state. An error that has neither a state nor a known type comes from a filter.
+        if (e.getSQLState() == null ? translated == null : e.getSQLState().matches(REJECTED_STATEMENT)) {
+            return new SchemaException(
+                    describe("rejected a statement", e) + ".",
+                    "Check the triggers of the tables, and the SQL filters of your pool or proxy, such as Druid's wall.",
+                    e);
+        }
+        return unavailable(e);
     }
 
     /**
@@ -46,7 +59,7 @@ public record SqlErrors(JdbcStoreSettings settings) {
      * rollback.
      */
     StoreUnavailableException unavailable(SQLException e) {
-        if (SqlStates.isRolledBack(e) || isTransactionAborted(e)) {
+        if (SqlStates.isRolledBack(e)) {
             return new StoreUnavailableException(
                     describe("rolled the transaction back", e)
                             + ". Nothing was changed, and the operation can be retried.",
@@ -73,13 +86,5 @@ public record SqlErrors(JdbcStoreSettings settings) {
             }
         }
         return e.getErrorCode() == ER_NET_PACKET_TOO_LARGE;
-    }
-
-    /**
-     * Returns whether PostgreSQL had already aborted the transaction after an earlier statement, possibly one of the
-     * application.
-     */
-    private static boolean isTransactionAborted(SQLException e) {
-        return "25P02".equals(e.getSQLState());
     }
 }

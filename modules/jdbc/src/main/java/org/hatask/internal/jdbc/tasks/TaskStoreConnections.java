@@ -254,6 +254,9 @@ final class TaskStoreConnections implements AutoCloseable {
 
     /** Returns a session on a connection of the application. */
     SqlSession session(Connection connection) throws SQLException {
+        if (connection.isClosed()) {
+            throw new SQLException("The connection of the application's transaction is closed", "08003");
+        }
         checkTables();
         return new SqlSession(connection, dialectFor(connection), defaultTimeouts.statementSeconds(), false);
     }

@@ -27,12 +27,15 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Mockito;
 
 @Timeout(60)
@@ -306,12 +309,15 @@ class ChangeWriterTest {
         assertThat(get(ended)).isEqualTo(WriteResult.TOO_LATE);
     }
 
-    @Test
-    void anInterruptStopsTheWriterDuringAStoreOutage() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aChangeWaitsForAnUnavailableOrRejectingStoreUntilAnInterrupt(boolean rejects) throws Exception {
         TaskStore gone = (TaskStore) Proxy.newProxyInstance(
                 TaskStore.class.getClassLoader(), new Class<?>[] {TaskStore.class}, (proxy, method, arguments) -> {
                     Thread.currentThread().interrupt();
-                    throw new StoreUnavailableException("gone", null);
+                    throw rejects
+                            ? new SchemaException("no table", "Create it.", null)
+                            : new StoreUnavailableException("gone", null);
                 });
         ClaimedTask claimed = claimed("a");
 

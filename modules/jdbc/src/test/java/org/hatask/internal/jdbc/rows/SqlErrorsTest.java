@@ -6,7 +6,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,9 +28,7 @@ class SqlErrorsTest {
         "53300, 0", // too many connections
         "08006, 0",
         "40001, 1213",
-        "XX000, 0",
-        "42P01, 0", // a table is missing, in a migration perhaps
-        "42501, 0" // a privilege was revoked
+        "XX000, 0"
     })
     void temporaryErrorsAreRetryable(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
@@ -37,17 +37,33 @@ class SqlErrorsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"40P01, deadlock detected", "25P02, current transaction is aborted"})
-    void aRollbackIsReportedAsHavingNoEffect(String state, String message) {
-        assertThat(errors.translate(new SQLException(message, state), Database.POSTGRESQL))
+    @CsvSource({
+        "42P01, Run the scripts", // a table is missing
+        "42501, privileges", // a privilege was revoked
+        "3F000, Run the scripts", // the schema is missing
+        "0A000, rejected a statement", // a proxy does not support the statement
+        "P0001, rejected a statement", // a trigger in PostgreSQL
+        "45000, rejected a statement", // a trigger in MySQL
+        ", rejected a statement" // a filter of the pool
+    })
+    void aRejectedStatementIsNoOutage(String state, String text) {
+        assertThat(errors.translate(new SQLException("no", state), Database.POSTGRESQL))
+                .isInstanceOf(SchemaException.class)
+                .isNotInstanceOf(StoreUnavailableException.class)
+                .hasMessageContainingAll("ledger", text);
+    }
+
+    @Test
+    void aRollbackIsReportedAsHavingNoEffect() {
+        assertThat(errors.translate(new SQLException("deadlock detected", "40P01"), Database.POSTGRESQL))
                 .isInstanceOf(StoreUnavailableException.class)
-                .hasMessageContaining(message)
+                .hasMessageContaining("deadlock detected")
                 .hasMessageContaining("Nothing was changed");
     }
 
     @ParameterizedTest
-    @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062", "08S01, 1153"})
-    void rejectedValuesAreAPermanentError(String state, int code) {
+    @CsvSource({"22001, 1406", "22021, 0", "23505, 0", "23000, 1062", "08S01, 1153", "25P02, 0"})
+    void rejectedValuesAndAnAbortedTransactionAreAPermanentError(String state, int code) {
         assertThat(errors.translate(new SQLException("no", state, code), Database.MYSQL))
                 .isExactlyInstanceOf(TaskStoreException.class)
                 .hasMessageContaining("ledger");

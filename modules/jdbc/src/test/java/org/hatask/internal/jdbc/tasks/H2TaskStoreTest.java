@@ -20,8 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.lookup.IsolationLevelDataSourceRouter;
+import org.springframework.jdbc.support.JdbcUtils;
+import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 
 class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
@@ -98,6 +101,20 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
                 assertThat(pending(store)).extracting(TaskRecord::id).containsExactly(task.id());
             }
         }
+    }
+
+    /** HikariCP reports a closed connection without an SQL state, as a filter reports a rejected statement. */
+    @Test
+    void aConnectionThatThePoolHasClosedIsAnOutage() {
+        TaskRecord task = task("mail").build(newest);
+
+        assertThatExceptionOfType(RuntimeException.class)
+                .isThrownBy(() -> transaction.executeWithoutResult(status -> {
+                    JdbcUtils.closeConnection(DataSourceUtils.getConnection(pool));
+                    newest.submit(List.of(task));
+                }))
+                .extracting(e -> e instanceof TransactionSystemException hiding ? hiding.getApplicationException() : e)
+                .isInstanceOf(StoreUnavailableException.class);
     }
 
     @Test

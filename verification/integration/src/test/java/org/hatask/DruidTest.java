@@ -1,0 +1,178 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.alibaba.druid.filter.stat.StatFilter;
+import com.alibaba.druid.pool.DruidDataSource;
+import com.alibaba.druid.wall.WallConfig;
+import com.alibaba.druid.wall.WallFilter;
+import java.io.IOException;
+import java.util.List;
+import java.util.stream.Stream;
+import org.hatask.spi.JdbcFence;
+import org.hatask.spi.SchemaException;
+import org.hatask.spi.StoreUnavailableException;
+import org.hatask.support.Documentation;
+import org.hatask.support.Extended;
+import org.hatask.support.jdbc.DatabaseServer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Runs a node on the pool Druid, with the properties from the documentation. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@ExtendWith(OutputCaptureExtension.class)
+@Extended
+abstract class DruidTest {
+
+    /** Binds the same prefixes as Druid's starter, which would replace the pool of all other tests. */
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    static class Application {
+
+        @Bean
+        @ConfigurationProperties(value = "spring.datasource.druid.filter.wall.config", ignoreUnknownFields = false)
+        WallConfig wallConfig() {
+            return new WallConfig();
+        }
+
+        @Bean
+        WallFilter wallFilter(WallConfig config) {
+            WallFilter wall = new WallFilter();
+            wall.setConfig(config);
+            return wall;
+        }
+
+        @Bean
+        @ConfigurationProperties(value = "spring.datasource.druid.filter.stat", ignoreUnknownFields = false)
+        StatFilter statFilter() {
+            return new StatFilter();
+        }
+
+        @Bean
+        @ConfigurationProperties("spring.datasource")
+        DruidDataSource dataSource(StatFilter stat, WallFilter wall) {
+            DruidDataSource pool = new DruidDataSource();
+            pool.setProxyFilters(List.of(stat, wall));
+            return pool;
+        }
+
+        @Bean
+        Books books(JdbcFence fence) {
+            return new Books(fence);
+        }
+    }
+
+    static class Books {
+
+        private final JdbcFence fence;
+
+        Books(JdbcFence fence) {
+            this.fence = fence;
+        }
+
+        @HaTask(name = "post", delivery = Delivery.DURABLE, role = Role.MASTER, limit = @Limit(ordered = true))
+        @Transactional
+        public void post(@TaskKey String account) {
+            fence.pass();
+            TaskContext.current().saveCheckpoint(1);
+        }
+
+        @HaTask(name = "print", delivery = Delivery.DURABLE)
+        public void print() {}
+
+        @HaTask(name = "close", delivery = Delivery.DURABLE)
+        public void close(BatchResult result) {}
+    }
+
+    private final TestNodes nodes;
+    private final ConfigurableApplicationContext node;
+    private final HaTasks tasks;
+
+    DruidTest(DatabaseServer database) throws Exception {
+        nodes = new TestNodes(
+                Application.class,
+                "spring.autoconfigure.exclude=",
+                "spring.datasource.url=" + database.url(),
+                "spring.datasource.username=" + database.user(),
+                "ha.coordination.type=jdbc",
+                "ha.jdbc.initialize-schema=always",
+                "ha.jdbc.table-prefix=druid_");
+        node = nodes.start("n1", recipe().toArray(String[]::new));
+        tasks = node.getBean(HaTasks.class);
+    }
+
+    private static Stream<String> recipe() throws IOException {
+        return Documentation.samples("properties").stream()
+                .flatMap(sample -> sample.text().lines())
+                .filter(line -> line.startsWith("spring.datasource.druid."));
+    }
+
+    @AfterAll
+    void stop() throws IOException {
+        nodes.close();
+    }
+
+    private void awaitSuccess(DurableTask task) {
+        await().until(() -> tasks.find(task.id()).orElseThrow().state() == TaskState.SUCCEEDED);
+    }
+
+    @Test
+    void tasksRunWithoutErrorsOfTheFilters(CapturedOutput output) {
+        int before = output.length();
+
+        String batch = tasks.batch("close", () -> tasks.submit("print"));
+        awaitSuccess(node.getBean(TransactionTemplate.class).execute(status -> tasks.submit("post", "anna")));
+        await().until(() -> tasks.findBatch(batch).orElseThrow().state().isFinished());
+
+        assertThat(output.toString().substring(before)).doesNotContain("merge sql error", "sql injection violation");
+    }
+
+    @Test
+    void theWallStillRejectsAnInjection() {
+        assertThatThrownBy(() -> node.getBean(JdbcTemplate.class)
+                        .queryForList("SELECT id FROM druid_task WHERE id = '' UNION SELECT 'x' -- '"))
+                .hasMessageContaining("sql injection violation");
+    }
+
+    @Test
+    void aRejectedStatementIsReportedAsSuchUntilTheWallAllowsIt() {
+        allowWrites(false);
+        try {
+            assertThatThrownBy(() -> tasks.submit("print"))
+                    .isNotInstanceOf(StoreUnavailableException.class)
+                    .isInstanceOf(SchemaException.class)
+                    .hasMessageContainingAll("rejected a statement", "not allow");
+            await().untilAsserted(() -> assertThat(concerns())
+                    .contains("The task store cannot be used", "a coordination statement failed", "not allow")
+                    .doesNotContain("does not respond", "unavailable", "unreachable"));
+        } finally {
+            allowWrites(true);
+        }
+
+        awaitSuccess(tasks.submit("post", "bert"));
+    }
+
+    private void allowWrites(boolean allowed) {
+        WallFilter wall = node.getBean(WallFilter.class);
+        wall.getConfig().setInsertAllow(allowed);
+        wall.getConfig().setUpdateAllow(allowed);
+        wall.clearProviderCache();
+    }
+
+    private String concerns() {
+        return Operator.read(node, "status").get("concerns").toString();
+    }
+}
