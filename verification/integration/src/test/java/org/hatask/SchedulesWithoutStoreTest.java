@@ -18,6 +18,8 @@ import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.coordination.store.CoordinationStore;
+import org.hatask.internal.coordination.store.StoreWrite;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Extended;
@@ -227,6 +229,32 @@ class SchedulesWithoutStoreTest {
         cluster.cut(first.node());
 
         assertThat(awaitStart(2).overlaps()).isFalse();
+    }
+
+    @Test
+    void aScheduleContinuesAfterItsRecordHasGoneBackToAFinishedRun() {
+        Start first = startEndlessRun();
+        CoordinationStore store = cluster.node("n1").bean(ClusterParts.class).store();
+        String path = store.paths().schedules() + "/"
+                + store.session()
+                        .listChildren(store.paths().schedules(), null)
+                        .join()
+                        .get(0);
+        byte[] duringFirstRun =
+                store.session().read(List.of(path)).join().recordAt(0).value();
+        proceed.countDown();
+        cluster.moveClock(Duration.ofDays(1));
+        awaitStart(2);
+
+        store.session()
+                .write(List.of(StoreWrite.set(path, duringFirstRun, StoreWrite.ANY_VERSION)))
+                .join();
+
+        await().atMost(TestNodes.TIMEOUT).until(() -> {
+            cluster.moveClock(Duration.ofDays(1));
+            return STARTS.stream()
+                    .anyMatch(start -> start.planned().isAfter(first.planned().plus(Duration.ofDays(2))));
+        });
     }
 
     @Test

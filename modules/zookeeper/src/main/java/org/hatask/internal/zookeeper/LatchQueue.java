@@ -39,7 +39,7 @@ final class LatchQueue implements CandidateQueue {
         this.store = store;
         this.candidateId = candidateId(state.view().self());
         this.onChanged = onChanged;
-        this.strayCleaner = new StrayCandidateCleaner(store, state);
+        this.strayCleaner = new StrayCandidateCleaner(store, state, this);
         this.position = new QueuePosition(store, state);
     }
 
@@ -121,11 +121,11 @@ final class LatchQueue implements CandidateQueue {
 
     @Override
     public void check() {
+        strayCleaner.check();
         if (latch == null) {
             store.problems().clear(PROBLEM_KEY);
             return;
         }
-        strayCleaner.check();
         position.check(path());
         if (path() != null) {
             store.problems().clear(PROBLEM_KEY);

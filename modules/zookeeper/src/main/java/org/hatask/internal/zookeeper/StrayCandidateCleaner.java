@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse.ResultCode;
 import org.hatask.internal.coordination.store.StoreWrite;
@@ -12,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Deletes <em>strays</em>: znodes in the queue of candidates for master that belong to no member of the cluster, for
- * example because another client has created them. Curator's leader latch (see {@link LatchQueue}) waits for every
+ * example because another client has created them. A znode that this node has deleted, and that a restore of
+ * ZooKeeper has brought back, is a stray too. Curator's leader latch (see {@link LatchQueue}) waits for every
  * znode with a lower sequence number, so one such znode blocks the election. Scans the queue only after the cluster has
  * had no master for two session timeouts.
  *
@@ -26,11 +28,13 @@ final class StrayCandidateCleaner {
     private final ZooKeeperStore store;
     private final ClusterState state;
     private final String electionPath;
+    private final CandidateQueue queue;
     private boolean hasScanned;
     private long scannedNanos;
 
-    StrayCandidateCleaner(ZooKeeperStore store, ClusterState state) {
+    StrayCandidateCleaner(ZooKeeperStore store, ClusterState state, CandidateQueue queue) {
         this.store = store;
+        this.queue = queue;
         this.state = state;
         this.electionPath = store.paths().election();
     }
@@ -64,7 +68,9 @@ final class StrayCandidateCleaner {
                 .toList();
         store.loop().onResult(session.read(paths), read -> {
             for (StoreRecord found : read.records()) {
-                if (found != null && !isCandidate(found)) {
+                // A node outside the queue may not have the list of members, so it deletes only its own znodes.
+                if (found != null
+                        && (isFormerCandidate(session, found) || (queue.isEntered() && !isCandidate(found)))) {
                     remove(session, found);
                 }
             }
@@ -76,6 +82,12 @@ final class StrayCandidateCleaner {
         String author = new String(found.value(), StandardCharsets.UTF_8);
         return found.owner() != 0
                 && state.view().membersAndSelf().map(LatchQueue::candidateId).anyMatch(author::equals);
+    }
+
+    /** Returns whether the znode is from a closed latch of this node. While a latch has no path yet, its znode may already exist. */
+    private boolean isFormerCandidate(ZooKeeperSession session, StoreRecord found) {
+        String current = queue.path();
+        return found.owner() == session.id() && (current == null ? !queue.isEntered() : !current.equals(found.path()));
     }
 
     private void remove(ZooKeeperSession session, StoreRecord stray) {

@@ -181,13 +181,17 @@ final class LowestNodeIdCandidacy extends ElectedCandidacy implements EphemeralR
     /** Creates the record as soon as this node could lead at once. */
     @Override
     public void check() {
-        if (namesStale && candidate && needsCurrentNames()) {
+        // A store that has gone back to an earlier state may not notify, and may have a record that this node deleted.
+        boolean masterless = state.view().master() == null;
+        if ((namesStale || masterless) && candidate && needsCurrentNames()) {
             readNames();
         }
-        if (!candidate) {
-            record.reconcile();
-        } else if (!record.exists() && lease.isValid() && !shouldWait()) {
+        if (candidate && !record.exists() && lease.isValid() && !shouldWait()) {
             record.setDesired(EMPTY);
+        } else if (masterless) {
+            record.verify();
+        } else if (!candidate) {
+            record.reconcile();
         }
     }
 

@@ -235,7 +235,8 @@ final class AssignmentWatch {
         version = storedVersion;
         if (currentAssignment.isNewerThan(stored)) {
             restore();
-        } else if (stored.isNewerThan(currentAssignment)) {
+        } else if (stored.isNewerThan(currentAssignment) || !stored.groups().equals(currentAssignment.groups())) {
+            // After a rollback, two different assignments can be equally new. All nodes then follow the store.
             currentAssignment = stored;
             state.setAssignment(stored);
             assignmentChanged.run();

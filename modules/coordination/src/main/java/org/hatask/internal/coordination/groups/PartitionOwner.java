@@ -95,6 +95,10 @@ final class PartitionOwner {
         if (!partitions.isEmpty() || tick % LeaseRenewer.TICKS_PER_STANDBY_RENEWAL == 0) {
             renew();
         }
+        if (tick % LeaseRenewer.TICKS_PER_STANDBY_RENEWAL == 0) {
+            registration.deleteFormerRecords(
+                    session, assignments.registrationsOf(cluster.view().self()));
+        }
         if (partitions.hasPostponed()) {
             reconcile();
         }

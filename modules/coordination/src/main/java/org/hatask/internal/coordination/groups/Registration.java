@@ -8,6 +8,7 @@ import org.hatask.internal.cluster.Assignment.Leader;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.coordination.store.StoreWrite;
@@ -127,6 +128,21 @@ final class Registration {
     private void confirm() {
         state = RegistrationState.REGISTERED;
         onRegistered.run();
+    }
+
+    /**
+     * Deletes the records of earlier attempts, which would receive partitions that no node leads. They exist if the store has gone back
+     * to an earlier state.
+     *
+     * @param stored the registrations of this process in the store
+     */
+    void deleteFormerRecords(StoreSession current, List<StoreRecord> stored) {
+        for (StoreRecord entry : stored) {
+            if (entry.owner() == current.id()
+                    && (state == RegistrationState.UNREGISTERED || !entry.path().equals(path()))) {
+                var unused = current.write(List.of(StoreWrite.delete(entry.path(), entry.version())));
+            }
+        }
     }
 
     void deregister() {

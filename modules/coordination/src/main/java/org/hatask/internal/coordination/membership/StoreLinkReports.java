@@ -59,6 +59,8 @@ public final class StoreLinkReports implements LinkReports {
             ownLines = List.copyOf(lines);
             ownRecord.setDesired(
                     lines.isEmpty() ? null : String.join("\n", lines).getBytes(StandardCharsets.UTF_8));
+        } else if (cache.isLoaded() && cache.get(ownRecord.path()).isPresent() == lines.isEmpty()) {
+            ownRecord.verify();
         }
     }
 

@@ -86,6 +86,14 @@ public final class EphemeralRecord {
         return existence == Existence.ABSENT || session != store.session();
     }
 
+    /** Reads the record again and reconciles. A store that has gone back to an earlier state may have a record that this node deleted. */
+    public void verify() {
+        if (!requestPending) {
+            existence = existence == Existence.ABSENT ? Existence.UNKNOWN : existence;
+            reconcile();
+        }
+    }
+
     /** Sends the next request that brings the store closer to the desired state. */
     public void reconcile() {
         StoreSession currentSession = store.session();

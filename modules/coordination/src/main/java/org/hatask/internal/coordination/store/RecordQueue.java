@@ -1,6 +1,5 @@
 package org.hatask.internal.coordination.store;
 
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.hatask.internal.cluster.ClusterState;
@@ -21,8 +20,7 @@ public final class RecordQueue implements CandidateQueue {
     private final RecordCache cache;
     private final String prefix;
     private final Runnable onChanged;
-    /** The records of this node's earlier entries, until their deletion is confirmed. */
-    private final List<EphemeralRecord> formerRecords = new ArrayList<>();
+    private final SingleFlight deleteWrite;
 
     private @Nullable EphemeralRecord ownRecord;
     private int entryCount;
@@ -30,6 +28,7 @@ public final class RecordQueue implements CandidateQueue {
     public RecordQueue(CoordinationStore store, ClusterState state, Runnable onChanged) {
         this.store = store;
         this.onChanged = onChanged;
+        this.deleteWrite = new SingleFlight(store.loop());
         Node self = state.view().self();
         this.prefix = store.paths().election() + "/" + self.id() + SEPARATOR + self.incarnation() + SEPARATOR;
         this.cache = new RecordCache(store, store.paths().election(), true, onChanged);
@@ -84,10 +83,26 @@ public final class RecordQueue implements CandidateQueue {
 
     @Override
     public void check() {
-        formerRecords.removeIf(EphemeralRecord::isAbsent);
-        formerRecords.forEach(EphemeralRecord::reconcile);
+        deleteFormerRecord();
         if (ownRecord != null && !ownRecord.exists()) {
             ownRecord.reconcile();
+        }
+    }
+
+    /**
+     * Deletes a record of an earlier entry, which would block the queue as long as the session lives. Either its deletion has failed, or
+     * the store has gone back to an earlier state.
+     */
+    private void deleteFormerRecord() {
+        StoreSession session = store.session();
+        String current = ownRecord == null ? null : ownRecord.path();
+        for (StoreRecord entry : cache.all()) {
+            if (session != null
+                    && entry.owner() == session.id()
+                    && !entry.path().equals(current)) {
+                deleteWrite.run(
+                        () -> session.write(List.of(StoreWrite.delete(entry.path(), entry.version()))), response -> {});
+            }
         }
     }
 
@@ -96,7 +111,6 @@ public final class RecordQueue implements CandidateQueue {
         EphemeralRecord own = ownRecord;
         ownRecord = null;
         if (own != null) {
-            formerRecords.add(own);
             own.setDesired(null);
         }
     }

@@ -83,10 +83,11 @@ public final class SimulatedCluster {
     private @Nullable SimulatedNode lastMaster;
     private long lastChangeNanos;
 
-    /** When a foreign client last deleted a record. A living master needs time to detect the deletion. */
+    /** When a foreign client last deleted a record, or the store went back. A living master needs time to detect that. */
     private long intrusionNanos = Long.MIN_VALUE / 2;
 
     private boolean injectingFaults;
+    private boolean replicaLags;
 
     /** The longest time between two faults. */
     private Duration longestPause = Duration.ZERO;
@@ -559,7 +560,7 @@ public final class SimulatedCluster {
     }
 
     private void injectFault(SimulatedNode node, Duration duration) {
-        int fault = simulation.random.nextInt(14);
+        int fault = simulation.random.nextInt(15);
         if (hasLostEpochs() && fault < 4) {
             return; // At least one node that has seen the latest epoch must stay alive.
         }
@@ -635,6 +636,7 @@ public final class SimulatedCluster {
                     server.write(0, List.of(StoreWrite.delete(victim.path(), StoreWrite.ANY_VERSION)));
                 }
             }
+            case 12 -> stopReplication(node, duration);
             default -> {
                 CommandKind kind = CommandKind.values()[simulation.random.nextInt(CommandKind.values().length)];
                 String targetNode = ids.get(simulation.random.nextInt(ids.size()));
@@ -650,6 +652,47 @@ public final class SimulatedCluster {
                 node.submit(kind, targetNode);
             }
         }
+    }
+
+    /** Lets the store go back to its present state after the lag, as a failover to an asynchronous replica does. */
+    private void stopReplication(SimulatedNode node, Duration lag) {
+        if (replicaLags || !mayLoseRecords()) {
+            return;
+        }
+        replicaLags = true;
+        recordEvent("replication stops");
+        Runnable restore = server.backUp();
+        Placements version = deployed;
+        node.submit(simulation.chance(0.5) ? CommandKind.PROMOTE : CommandKind.DRAIN, node.node.id());
+        simulation.after(lag, () -> {
+            replicaLags = false;
+            if (injectingFaults
+                    && server.isUp()
+                    && version.equals(deployed)
+                    && mayLoseRecords()
+                    && allKnowTheStoredEpochs()) {
+                count("the store", "went back");
+                lastMaster = null;
+                intrusionNanos = simulation.now();
+                recordsLost();
+                server.stop(false);
+                restore.run();
+                server.start();
+            }
+        });
+    }
+
+    /** An epoch that no node has seen before the store goes back can be used twice. */
+    private boolean allKnowTheStoredEpochs() {
+        StorePaths paths = new StorePaths("simulated");
+        StoreRecord epoch = server.read(List.of(paths.epoch())).recordAt(0);
+        long groupEpoch = highestEpochs.values().stream().max(Long::compare).orElse(0L);
+        return epoch != null
+                && allKnowTheEpoch()
+                && nodes.values().stream()
+                        .map(node -> node.state.view())
+                        .allMatch(view -> view.lastEpoch() >= epoch.version()
+                                && view.assignment().lastEpoch() >= groupEpoch);
     }
 
     /** Only the store records which version may run, so records must not be lost while several versions are alive. */

@@ -73,6 +73,22 @@ final class SimulatedServer implements SimulatedStore {
         }
     }
 
+    @Override
+    public Runnable backUp() {
+        Map<String, StoreRecord> oldRecords = Map.copyOf(records);
+        List<Long> oldSessions = lastHeartbeats.keySet().stream().sorted().toList();
+        return () -> {
+            records.clear();
+            records.putAll(oldRecords);
+            lastHeartbeats.keySet().retainAll(oldSessions);
+            for (long session : oldSessions) {
+                if (lastHeartbeats.put(session, simulation.now()) == null) {
+                    expireLater(session);
+                }
+            }
+        };
+    }
+
     // ---- sessions
 
     long open() {

@@ -21,6 +21,9 @@ public interface SimulatedStore {
 
     void start();
 
+    /** Copies the records and the sessions. Running the result on the stopped store returns it to that state. */
+    Runnable backUp();
+
     // Direct access without delay, as by a foreign client.
 
     StoreResponse read(List<String> paths);

@@ -36,7 +36,7 @@ class SimulatorTest {
         NOTIFYING(simulation -> new SimulatedServer(simulation, SimulatedCluster.SESSION)),
         DATABASE(simulation -> new SimulatedDatabase(simulation, SimulatedCluster.SESSION));
 
-        private final Function<Simulation, SimulatedStore> store;
+        final Function<Simulation, SimulatedStore> store;
 
         StoreKind(Function<Simulation, SimulatedStore> store) {
             this.store = store;

@@ -167,6 +167,20 @@ public final class SimulatedDatabase implements SimulatedStore, CoordinationTabl
         up = true;
     }
 
+    /** The sessions get a full timeout, as on a promoted replica. */
+    @Override
+    public Runnable backUp() {
+        StoreContents oldContents = contents;
+        Instant oldHeartbeat = heartbeatAt;
+        Set<Long> oldSessions = sessions();
+        return () -> {
+            contents = oldContents;
+            heartbeatAt = oldHeartbeat;
+            expiries.clear();
+            oldSessions.forEach(this::openSession);
+        };
+    }
+
     private StoreContents known() {
         return contents == null ? StoreContents.EMPTY : contents.retainSessions(expiries.keySet());
     }
