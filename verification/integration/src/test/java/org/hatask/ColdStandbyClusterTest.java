@@ -192,6 +192,7 @@ class ColdStandbyClusterTest {
 
     @Test
     void theBusinessMovesWithTheRoleAndABeanThatFailsBringsThePrimaryBack(HaTestCluster nodes) {
+        TICKS.clear();
         nodes.add("n2");
         awaitPrimary(nodes, "n1", "n2");
         assertThat(status(nodes, "n2").state()).isEqualTo(StandbyState.STANDBY);
@@ -221,5 +222,19 @@ class ColdStandbyClusterTest {
         assertThat(running("n1")).isZero();
         nodes.stop("n2");
         assertThat(TICKS).allMatch(tick -> tick.matches("n1 1|n2 2|n2 4|n1 5"));
+    }
+
+    @Test
+    void aPrimaryWhoseBeansFailAfterAnOutageCreatesThemAgain(HaTestCluster nodes) {
+        nodes.add("n2");
+        awaitPrimary(nodes, "n1", "n2");
+        WITHOUT_LINE.add("n1");
+        nodes.cut("n1");
+        nodes.resume("n1");
+        await().until(() -> status(nodes, "n1").state() == StandbyState.FAILED);
+
+        WITHOUT_LINE.clear();
+
+        awaitPrimary(nodes, "n1", "n2");
     }
 }

@@ -661,7 +661,7 @@ final class StatusEvaluator {
                     input.self().id(),
                     "could not start the beans of the primary: " + standby.problem(),
                     standby.since(),
-                    "Check the node's log, then promote a node");
+                    "Fix the cause. The node tries again while it is appointed; otherwise promote a node");
         }
     }
 

@@ -125,6 +125,10 @@ public record OperatorCommands(
                     why);
         }
 
+        public Appointment withoutFailure() {
+            return new Appointment(nodeId, incarnation, demoted, demotedIncarnation, actionId, previous, at, by);
+        }
+
         /** Returns whether the given process has failed to start its duties under this appointment. */
         public boolean hasFailedOn(Node node) {
             return node.incarnation().equals(failedIncarnation);

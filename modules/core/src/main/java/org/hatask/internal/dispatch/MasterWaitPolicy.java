@@ -57,7 +57,7 @@ interface MasterWaitPolicy {
             Node node = view.member(appointedId).orElse(null);
             if (node != null && master == null && appointment.hasFailedOn(node)) {
                 return Optional.of("The appointed master " + appointedId + " could not be promoted: "
-                        + appointment.problem() + "." + promotionHint(view, null));
+                        + appointment.problem() + ". That node keeps trying." + promotionHint(view, null));
             }
             boolean isStopping = node != null && master == null && node.state() == NodeState.DRAINING;
             if (node != null && !isStopping && !hasTerminated.test(node)) {

@@ -83,10 +83,10 @@ class MasterWaitPolicyTest {
     void aFailedPromotionIsReportedUntilTheNodeRestarts() {
         OperatorCommands.Appointment failed = appointed("n1").withFailure(N1, "disk is full");
 
-        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, failed)))
-                .hasValueSatisfying(text -> assertThat(text)
-                        .startsWith("The appointed master n1 could not be promoted: disk is full.")
-                        .contains("promote"));
+        assertThat(outlook.reasonNotToWait(view(List.of(N1, N2), null, failed))).hasValueSatisfying(text -> assertThat(
+                        text)
+                .startsWith("The appointed master n1 could not be promoted: disk is full. That node keeps trying.")
+                .contains("promote"));
         Node restarted = aNode("n1", "another").at(N1.uri()).startedAt(NOON).build();
         assertThat(outlook.reasonNotToWait(view(List.of(restarted, N2), null, failed)))
                 .isEmpty();

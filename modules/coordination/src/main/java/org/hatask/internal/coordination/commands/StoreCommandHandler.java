@@ -336,8 +336,12 @@ public final class StoreCommandHandler implements CommandHandler {
     public void onPromoted(long epoch) {
         String self = state.view().self().id();
         String result = self + " is master of epoch " + epoch + ".";
-        updateUnderWay(
-                action -> isDone(action, self) ? action.withResult(CommandResult.DONE, result, loop.now()) : action);
+        update(
+                commands -> withoutOwnFailure(commands)
+                        .updateUnderWay(action -> isDone(action, self)
+                                ? action.withResult(CommandResult.DONE, result, loop.now())
+                                : action),
+                MAX_TRIES);
         // Fail the promotion of a node that has left only after a delay, because a node that has merely lost its
         // session returns and takes over.
         loop.schedule(
@@ -345,6 +349,13 @@ public final class StoreCommandHandler implements CommandHandler {
                 () -> updateUnderWay(action -> isMasterOf(epoch) && hasLeft(action)
                         ? action.withResult(CommandResult.FAILED, action.node() + " has left; " + result, loop.now())
                         : action));
+    }
+
+    private OperatorCommands withoutOwnFailure(OperatorCommands commands) {
+        OperatorCommands.Appointment appointment = commands.appointment();
+        return appointment != null && appointment.hasFailedOn(state.view().self())
+                ? commands.withAppointment(appointment.withoutFailure())
+                : commands;
     }
 
     private static boolean isDone(OperatorAction action, String master) {
@@ -386,7 +397,10 @@ public final class StoreCommandHandler implements CommandHandler {
         update(commands -> withFailedPromotion(commands, OneLine.of(problem, MAX_TEXT)), MAX_TRIES);
     }
 
-    /** Appoints the previous master again, or marks this node's appointment as failed if there is none. */
+    /**
+     * Appoints the previous master again if an operator's promotion is in progress. Otherwise this node stays appointed, and its
+     * appointment is marked as failed until a start succeeds.
+     */
     private OperatorCommands withFailedPromotion(OperatorCommands commands, String reason) {
         Node self = state.view().self();
         OperatorCommands.Appointment failed = commands.appointment();
@@ -394,7 +408,10 @@ public final class StoreCommandHandler implements CommandHandler {
             return commands;
         }
         String previous = failed.previous();
-        boolean revert = previous != null && !previous.equals(self.id());
+        Optional<OperatorAction> promotion = Optional.ofNullable(failed.actionId())
+                .flatMap(commands::action)
+                .filter(action -> action.result() == CommandResult.UNDER_WAY);
+        boolean revert = promotion.isPresent() && previous != null && !previous.equals(self.id());
         OperatorCommands next = commands.withAppointment(
                 revert
                         ? new OperatorCommands.Appointment(
@@ -402,8 +419,7 @@ public final class StoreCommandHandler implements CommandHandler {
                         : failed.withFailure(self, reason));
         String message = self.id() + " could not start its master duties and is on standby again: " + reason
                 + (revert ? " " + previous + " is appointed as before." : "");
-        return Optional.ofNullable(failed.actionId())
-                .flatMap(commands::action)
+        return promotion
                 .map(action -> next.with(action.withResult(CommandResult.FAILED, message, loop.now())))
                 .orElse(next);
     }

@@ -1,5 +1,7 @@
 package org.hatask.internal.coordination.election;
 
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.hatask.internal.cluster.ClusterState;
@@ -11,6 +13,7 @@ import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.SingleFlight;
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,11 +21,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The election strategy in which only operators choose the master. Only the node that an operator has promoted, the appointed node, may
  * become master, also after a restart. If there has never been an appointment, the first node that may be master appoints itself. This
- * strategy ignores the node's marks, because no other node would take over.
+ * strategy ignores the node's marks, because no other node would take over. For the same reason, an appointed node that cannot start
+ * its duties tries again after growing pauses.
  */
 final class AssignedCandidacy implements Candidacy {
 
     private static final Logger log = LoggerFactory.getLogger(AssignedCandidacy.class);
+
+    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
+    private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
 
     private final CoordinationStore store;
     private final ClusterState state;
@@ -35,8 +42,10 @@ final class AssignedCandidacy implements Candidacy {
     /** The version for which the last attempt failed, because the store has a newer one. Reset by {@link #check()}. */
     private int staleVersion = -1;
 
-    /** The appointment under which this node could not start its duties. */
-    private OperatorCommands.@Nullable Appointment failedAppointment;
+    private @Nullable FailedStart lastFailure;
+
+    /** An epoch in which this node could not start its duties. The pause only applies to the appointment of that time. */
+    private record FailedStart(Instant appointedAt, long epoch, long nanos, Duration pause) {}
 
     AssignedCandidacy(CoordinationStore store, ClusterState state) {
         this.store = store;
@@ -71,15 +80,19 @@ final class AssignedCandidacy implements Candidacy {
             }
         } else if (!appointment.appoints(self) || !self.mayBecomeMaster() || idConflict.isPresent()) {
             return new StepDown(idConflict.orElseGet(() -> handOverCause(appointment, commands, self)));
-        } else if (candidate
-                && commands.version() != staleVersion
-                && !appointment.hasFailedOn(self)
-                && !appointment.equals(failedAppointment)) {
+        } else if (candidate && commands.version() != staleVersion && !isPausing(appointment)) {
             guardedVersion = commands.version();
             List<StoreWrite> guards = List.of(StoreWrite.check(store.paths().assigned(), commands.version()));
             return new Lead(new MastershipConditions(guards, List.of(), List.of(), null));
         }
         return ElectionDecision.WAIT;
+    }
+
+    private boolean isPausing(OperatorCommands.Appointment appointment) {
+        FailedStart failure = lastFailure;
+        return failure != null
+                && failure.appointedAt().equals(appointment.at())
+                && store.loop().nanoTime() - failure.nanos() < failure.pause().toNanos();
     }
 
     private static String handOverCause(
@@ -130,8 +143,21 @@ final class AssignedCandidacy implements Candidacy {
         return true;
     }
 
+    /** Starts a pause, which doubles as long as the start fails in one epoch after the other. */
     @Override
-    public void onPromotionFailed() {
-        failedAppointment = state.view().commands().appointment();
+    public void onPromotionFailed(long epoch) {
+        OperatorCommands.Appointment appointment = state.view().commands().appointment();
+        if (appointment == null || !appointment.appoints(state.view().self())) {
+            return;
+        }
+        Duration pause = lastFailure != null && lastFailure.epoch() == epoch - 1
+                ? Durations.min(lastFailure.pause().multipliedBy(2), MAX_PAUSE)
+                : FIRST_PAUSE;
+        lastFailure = new FailedStart(appointment.at(), epoch, store.loop().nanoTime(), pause);
+        log.info(
+                "[{}] Node {} tries to become master again in {}, if it is still appointed then",
+                store.cluster(),
+                appointment.nodeId(),
+                Durations.format(pause));
     }
 }

@@ -75,5 +75,5 @@ interface Candidacy {
     default void onDeposed() {}
 
     /** Records that this node could not start its master duties, such as primary-only beans, and has released the mastership. */
-    default void onPromotionFailed() {}
+    default void onPromotionFailed(long epoch) {}
 }

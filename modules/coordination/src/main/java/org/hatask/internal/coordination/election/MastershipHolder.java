@@ -135,7 +135,7 @@ final class MastershipHolder implements Mastership, LeaseRenewer.LeaseUser {
     void releaseAfterFailure(long epoch, String cause) {
         MasterTerm term = term();
         if (term != null && term.epoch() == epoch) {
-            candidacy.onPromotionFailed();
+            candidacy.onPromotionFailed(epoch);
             release(term, cause);
         }
     }

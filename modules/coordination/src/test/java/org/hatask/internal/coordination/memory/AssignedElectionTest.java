@@ -152,18 +152,36 @@ class AssignedElectionTest {
     }
 
     @Test
-    void aFirstNodeWhosePromotionFailsWaitsForAnOperator() {
+    void aFirstNodeWhosePromotionFailsTriesAgainWithGrowingPauses() {
         n1 = add("n1");
         n1.promotionFailure = "no licence";
-
+        long started = System.nanoTime();
         n1.start();
+        await().pollInterval(PAUSE).until(() -> n1.events.size() >= 4);
+        assertThat(n1.state.view().commands().appointment().problem()).isEqualTo("no licence");
 
-        await().until(() -> n1.events.size() == 2);
-        await().during(Duration.ofMillis(800)).until(() -> n1.events.size() == 2);
         n1.promotionFailure = null;
-        await().until(() -> n1.masterId().equals("nobody"));
-        assertThat(n1.submit(CommandKind.PROMOTE, "n1").result()).isEqualTo(CommandResult.DONE);
-        assertThat(n1.isMaster()).isTrue();
+
+        awaitHeld(n1);
+        assertThat(Duration.ofNanos(n1.gainedNanos - started)).isGreaterThan(Duration.ofSeconds(1 + 2));
+        await().until(() -> n1.state.view().commands().appointment().problem() == null);
+    }
+
+    @Test
+    void aPromotedMasterWhoseLaterStartFailsStaysAppointed() {
+        startBoth();
+        assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
+        n2.promotionFailure = "disk is full";
+        nodes.endSession(n2);
+        await().pollInterval(PAUSE).until(() -> n2.events.size() >= 4);
+
+        n2.promotionFailure = null;
+
+        awaitHeld(n2);
+        assertThat(n1.events).hasSize(2);
+        assertThat(n1.state.view().commands().actions())
+                .extracting(OperatorAction::result)
+                .containsExactly(CommandResult.DONE);
     }
 
     @Test
