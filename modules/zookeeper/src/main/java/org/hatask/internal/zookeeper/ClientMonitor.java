@@ -73,16 +73,14 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
     @Override
     public @Nullable String check() {
         Handle current = handle;
-        ZooKeeper zooKeeper = current == null ? null : current.zooKeeper;
-        if (current == null || zooKeeper == null) {
+        if (current == null || current.zooKeeper == null) {
             return null;
         }
         // Both threads also end with their session. A working Curator then replaces the handle at once, without a
         // server, and it reports a new connection at once. So only a lasting condition is a failure.
         boolean ended = hasDied(current.sendThread) || hasDied(current.eventThread);
         boolean overdue = ended || (awaitsCuratorReconnect && current.connected);
-        boolean loginRefused = zooKeeper.getState() == States.AUTH_FAILED;
-        overdueChecks = overdue && !loginRefused && current == lastCheckedHandle ? overdueChecks + 1 : 0;
+        overdueChecks = overdue && !isLoginRefused() && current == lastCheckedHandle ? overdueChecks + 1 : 0;
         lastCheckedHandle = current;
         if (overdueChecks < STALL_CHECKS) {
             return null;
@@ -90,6 +88,13 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
         return ended
                 ? "a thread of the ZooKeeper client has died"
                 : "Curator no longer follows the ZooKeeper connection";
+    }
+
+    /** Returns whether a server has refused the login. The handle has then ended, and Curator does not replace it. Thread-safe. */
+    boolean isLoginRefused() {
+        Handle current = handle;
+        ZooKeeper zooKeeper = current == null ? null : current.zooKeeper;
+        return zooKeeper != null && zooKeeper.getState() == States.AUTH_FAILED;
     }
 
     private static boolean hasDied(@Nullable Thread thread) {

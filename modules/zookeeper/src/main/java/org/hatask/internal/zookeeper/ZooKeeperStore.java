@@ -42,6 +42,7 @@ import org.slf4j.LoggerFactory;
 public final class ZooKeeperStore implements CoordinationStore, Coordination, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
+    private static final String LOGIN_PROBLEM = "login";
     private static final Duration OUTAGE_REMINDER_INTERVAL = Duration.ofSeconds(60);
 
     private static final List<ACL> SHARED_ACL = List.of(
@@ -137,7 +138,8 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
     @Override
     public void start() {
         client.start();
-        scheduleOutageReminder();
+        scheduleOutageReminder(sessionTimeout().multipliedBy(2));
+        loop.schedule(sessionTimeout(), this::checkLogin);
     }
 
     ZooKeeperSettings settings() {
@@ -312,8 +314,27 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
         }
     }
 
-    private void scheduleOutageReminder() {
-        loop.schedule(OUTAGE_REMINDER_INTERVAL, () -> {
+    /** Reports a refused login and tries again with a new session, because the cause may be on the server. */
+    private synchronized void checkLogin() {
+        loop.schedule(sessionTimeout(), this::checkLogin);
+        if (closed || !clientMonitor.isLoginRefused()) {
+            problems.clear(LOGIN_PROBLEM);
+            return;
+        }
+        problems.warn(
+                LOGIN_PROBLEM,
+                "ZooKeeper at " + settings.connectString()
+                        + " refuses the login of this node. Check ha.zookeeper.auth and the JAAS configuration of this JVM."
+                        + " This node keeps retrying");
+        try {
+            client.getZookeeperClient().reset();
+        } catch (Exception e) {
+            log.debug("Could not create a new ZooKeeper client; the next check tries again", e);
+        }
+    }
+
+    private void scheduleOutageReminder(Duration delay) {
+        loop.schedule(delay, () -> {
             CoordinationStatus status = status();
             if (status.state() != Connectivity.CONNECTED) {
                 log.warn(
@@ -322,7 +343,7 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
                         settings.connectString(),
                         status.since());
             }
-            scheduleOutageReminder();
+            scheduleOutageReminder(OUTAGE_REMINDER_INTERVAL);
         });
     }
 

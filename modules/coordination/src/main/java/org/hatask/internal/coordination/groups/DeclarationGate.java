@@ -60,6 +60,7 @@ public final class DeclarationGate implements CoordinationStore {
 
     private static final Logger log = LoggerFactory.getLogger(DeclarationGate.class);
     private static final String PROBLEM_KEY = "declarations";
+    private static final String CHROOT_PROBLEM = "chroot";
     private static final int RETRIES_PER_SESSION = 12;
     private static final int CONFLICTS_SHOWN = 10;
 
@@ -214,6 +215,21 @@ public final class DeclarationGate implements CoordinationStore {
         }
     }
 
+    private void onParentsCreated(StoreResponse response) {
+        if (response.result() != StoreResponse.ResultCode.MISSING) {
+            retryAfter(response);
+            return;
+        }
+        // The parents are created in order, so only the root of the store can be missing.
+        String text =
+                "This node cannot join the cluster, because the chroot at the end of ha.zookeeper.connect-string does not"
+                        + " exist in " + name()
+                        + ". Create that znode, or correct the property. This node keeps retrying";
+        problems().warn(CHROOT_PROBLEM, text);
+        startupDecision.complete(null);
+        retryLater();
+    }
+
     private void onRead(
             StoreSession session,
             Placements ownPlacements,
@@ -222,6 +238,7 @@ public final class DeclarationGate implements CoordinationStore {
             StoreResponse epochs) {
         StoreRecord entry = read.recordAt(0);
         if (entry != null && names != null && epochs.recordAt(0) != null) {
+            problems().clear(CHROOT_PROBLEM);
             decide(
                     session,
                     ownPlacements,
@@ -234,7 +251,7 @@ public final class DeclarationGate implements CoordinationStore {
             retryAfter(StoreResponse.failure(StoreResponse.ResultCode.REFUSED, 0, "NOAUTH"));
         } else if (read.isMissing(0) || epochs.isMissing(0)) {
             CompletableFuture<StoreResponse> created = session.createMissing(paths.persistent());
-            step(created, () -> retryAfter(created.join()));
+            step(created, () -> onParentsCreated(created.join()));
         } else {
             retryLater();
         }

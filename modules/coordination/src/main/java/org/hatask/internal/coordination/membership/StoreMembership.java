@@ -128,6 +128,10 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
     private void tick() {
         if (!closed) {
             loop.schedule(store.sessionTimeout(), this::tick);
+            StoreSession current = store.session();
+            if (current != null && !memberCache.isStarted()) {
+                join(current);
+            }
             commandsWatch.read();
             recompute();
             ownRecord.reconcile();

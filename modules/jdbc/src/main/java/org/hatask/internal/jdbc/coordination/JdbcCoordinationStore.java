@@ -9,6 +9,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -126,6 +127,9 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
 
     /** When the running statement was sent, or null if no statement is running. */
     private @Nullable Long statementSentNanos;
+
+    /** The SQL state of the last failed statement. */
+    private @Nullable String lastSqlState;
 
     private boolean connecting;
     private boolean closed;
@@ -274,7 +278,15 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
     private void onStatementFailed(Throwable error) {
         String text = "a coordination statement failed in the database at " + settings.address() + " (data source "
                 + settings.dataSourceName() + "): " + SqlStates.describe(error);
-        if (problems.show(PROBLEM_KEY, text)) {
+        if (error instanceof SQLException e && SqlStates.isSchemaError(e)) {
+            text += ". Create the tables " + settings.prefix()
+                    + "* with the scripts in the jar ha-jdbc, or check the privileges of the database user";
+        }
+        // The cause can change during an outage, for example when a database returns without its tables.
+        String sqlState = error instanceof SQLException e ? e.getSQLState() : null;
+        boolean isNewCause = !Objects.equals(sqlState, lastSqlState);
+        lastSqlState = sqlState;
+        if (problems.show(PROBLEM_KEY, text) || isNewCause) {
             Throwable unexpected = error instanceof SQLException ? null : error;
             log.warn("[{}] Coordination is interrupted: {}. Retrying", settings.cluster(), text, unexpected);
         }

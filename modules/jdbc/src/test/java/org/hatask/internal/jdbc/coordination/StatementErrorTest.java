@@ -3,11 +3,13 @@ package org.hatask.internal.jdbc.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.sql.DataSource;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.StoreSession;
@@ -30,8 +32,12 @@ class StatementErrorTest {
             });
 
     private JdbcCoordinationStore newStore() {
+        return newStore(database);
+    }
+
+    private static JdbcCoordinationStore newStore(DataSource dataSource) {
         return JdbcCoordinationStore.create(
-                database,
+                dataSource,
                 new JdbcCoordinationSettings("test", "n1", "ledger", "db:1", "ha_", Duration.ofSeconds(6), true));
     }
 
@@ -67,6 +73,25 @@ class StatementErrorTest {
 
             await().untilAsserted(() -> assertThat(output).contains("IllegalStateException: injected"));
             assertThat(store.loop().check()).isNull();
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aDatabaseThatReturnsWithoutItsTablesIsReported(CapturedOutput output) {
+        AtomicReference<SQLException> error = new AtomicReference<>(new SQLException("connection refused", "08001"));
+        DataSource failing = new InterceptedDataSource(database, () -> {
+            throw error.get();
+        });
+        try (JdbcCoordinationStore store = newStore(failing)) {
+            store.start();
+            await().untilAsserted(() -> assertThat(store.status().problem()).contains("connection refused"));
+
+            error.set(new SQLException("relation does not exist", "42P01"));
+
+            await().untilAsserted(
+                            () -> assertThat(output).contains("relation does not exist", "Create the tables ha_*"));
+            assertThat(store.status().problem()).contains("Create the tables ha_*");
         }
     }
 

@@ -1,0 +1,143 @@
+package org.hatask.internal.zookeeper;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.curator.test.TestingServer;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.ACL;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.OperatorAction.CommandKind;
+import org.hatask.internal.cluster.OperatorAction.CommandResult;
+import org.hatask.internal.cluster.Placements;
+import org.hatask.internal.coordination.groups.DeclarationGate;
+import org.hatask.support.Extended;
+import org.hatask.support.TestZooKeeper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.springframework.util.FileSystemUtils;
+
+/** Tests that a node names a fault of ZooKeeper, and recovers without a restart when the fault has ended. */
+@Timeout(120)
+@Execution(ExecutionMode.CONCURRENT)
+@Extended
+class ZooKeeperRecoveryTest {
+
+    private static final byte[] EMPTY = {};
+
+    private TestingServer server;
+
+    @BeforeEach
+    void start() throws Exception {
+        server = TestZooKeeper.start((int) TestNode.TICK.toMillis());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        server.close();
+    }
+
+    private ZooKeeper connect() throws Exception {
+        ZooKeeper client = new ZooKeeper(server.getConnectString(), 60_000, event -> {});
+        await().until(() -> client.getState().isConnected());
+        return client;
+    }
+
+    @Test
+    void aMasterIsElectedAfterARestoreThatTheSessionsSurvive(@TempDir Path backup) throws Exception {
+        try (ZooKeeperFixture fixture = new ZooKeeperFixture(server.getPort(), "/restored", TestNode.OLDEST, false)) {
+            fixture.startInOrder("n1", "n2");
+            TestNode n1 = fixture.node("n1");
+            TestNode n2 = fixture.node("n2");
+            // The nodes would refill a record of commands that has become empty.
+            n1.submit(CommandKind.DRAIN, "n2");
+            n1.submit(CommandKind.RESUME, "n2");
+            fixture.awaitStable("n1", "n2");
+            Path data = server.getTempDirectory().toPath();
+            FileSystemUtils.copyRecursively(data, backup);
+            assertThat(n1.submit(CommandKind.PROMOTE, "n2").result()).isEqualTo(CommandResult.DONE);
+            long lostEpoch = fixture.awaitStable("n1", "n2").epoch();
+
+            server.stop();
+            FileSystemUtils.deleteRecursively(data);
+            FileSystemUtils.copyRecursively(backup, data);
+            server.restart();
+            // A server refuses a session that has seen more writes. In an ensemble, the next election has the effect of
+            // these writes.
+            try (ZooKeeper other = connect()) {
+                for (int i = 0; i < 1000; i++) {
+                    other.setData("/", EMPTY, -1, (code, path, context, stat) -> {}, null);
+                }
+                other.setData("/", EMPTY, -1);
+            }
+
+            await().atMost(Duration.ofMinutes(1)).until(() -> Math.max(n1.epoch(), n2.epoch()) > lostEpoch);
+        }
+    }
+
+    @Test
+    void aMissingChrootIsReportedUntilItExists() throws Exception {
+        try (ZooKeeper operator = connect();
+                ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
+                        "test",
+                        server.getConnectString() + "/shop",
+                        TestNode.SESSION,
+                        TestNode.TICK,
+                        Duration.ofSeconds(1),
+                        null,
+                        null,
+                        null))) {
+            ClusterState state = new ClusterState(TestNode.node("n1", 1, true), Runnable::run);
+            DeclarationGate gate =
+                    new DeclarationGate(store, state, () -> new Placements(Map.of(), Map.of()), Duration.ZERO);
+            store.start();
+            gate.start();
+            await().untilAsserted(() ->
+                    assertThat(store.status().problem()).contains("chroot", "ha.zookeeper.connect-string"));
+
+            operator.create("/shop", EMPTY, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+
+            await().until(gate::session, Objects::nonNull);
+            assertThat(store.status().problem()).isNull();
+        }
+    }
+
+    @Test
+    void aNodeJoinsWhenItGetsThePermissionsThatItLacked() throws Exception {
+        try (ZooKeeper operator = connect();
+                TestNode node = new TestNode("n1", 1, server.getConnectString(), null)) {
+            ACL allButCreating = new ACL(ZooDefs.Perms.ALL & ~ZooDefs.Perms.CREATE, ZooDefs.Ids.ANYONE_ID_UNSAFE);
+            operator.setACL("/", Collections.singletonList(allButCreating), -1);
+            node.start();
+            await().untilAsserted(() -> assertThat(node.status().problem()).contains("NOAUTH"));
+
+            operator.setACL("/", ZooDefs.Ids.OPEN_ACL_UNSAFE, -1);
+
+            await().until(() -> node.state.view().isJoined());
+        }
+    }
+
+    @Test
+    void aRefusedLoginIsReportedAndTriedAgain() throws Exception {
+        try (TestNode node = new TestNode("n1", 1, server.getConnectString(), TestNode.OLDEST).start()) {
+            await().until(node::isMaster);
+
+            node.handle().addAuthInfo("unknown-scheme", EMPTY);
+
+            await().untilAsserted(() -> assertThat(node.status().problem()).contains("refuses the login"));
+            await().until(() -> node.epoch() > 1 && node.status().problem() == null);
+        }
+    }
+}
