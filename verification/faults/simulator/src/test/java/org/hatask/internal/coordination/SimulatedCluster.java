@@ -146,6 +146,11 @@ public final class SimulatedCluster {
         for (int round = 0; round < rounds && violation == null; round++) {
             injectingFaults = true;
             longestPause = simulation.chance(0.3) ? Duration.ofMillis(500) : Duration.ofSeconds(8);
+            // The conditions for going back rarely hold among the other faults, so each round also starts with this
+            // fault.
+            Duration lag = simulation.between(Duration.ofMillis(100), SESSION);
+            stopReplication(nodes.get(ids.get(simulation.random.nextInt(ids.size()))), lag);
+            run(lag);
             injectFault();
             run(FAULT_PERIOD);
             injectingFaults = false;
