@@ -145,6 +145,7 @@ class FullHeapTest {
     @Test
     void withTheEmbeddedZooKeeperServerTheNodeWorksAgainOrIsDown() throws Exception {
         fillTheHeapRepeatedly(
+                "ha.coordination.single-machine=true",
                 "ha.zookeeper.embedded.port=" + FreePorts.one(),
                 "ha.zookeeper.embedded.data-dir=" + directory.resolve("zookeeper"));
     }

@@ -215,6 +215,7 @@ class StandaloneTest {
             try (ConfigurableApplicationContext running = TestNodes.application(Application.class)
                     .properties(
                             TestNodes.KEY,
+                            "ha.coordination.single-machine=true",
                             "ha.task-store.type=jdbc",
                             "spring.autoconfigure.exclude=",
                             "spring.application.name=shop",

@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.hatask.HaException;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.NodeIdentity;
@@ -55,7 +56,7 @@ record CoordinationServer(
         if (zookeeper.isExternal()) {
             server = external(zookeeper, cluster, endpoint);
         } else if (zookeeper.embedded().ensemble().isEmpty()) {
-            server = development(zookeeper, endpoint, keys);
+            server = development(properties, endpoint, keys);
         } else {
             server = ensemble(zookeeper, cluster, identity.id(), keys);
         }
@@ -163,7 +164,11 @@ record CoordinationServer(
     }
 
     private static CoordinationServer development(
-            HaProperties.ZooKeeperProperties zookeeper, CoordinationEndpoint endpoint, ClusterKeys keys) {
+            HaProperties properties, CoordinationEndpoint endpoint, ClusterKeys keys) {
+        if (properties.security().key() != null && !properties.coordination().singleMachine()) {
+            throw new MissingStoreException();
+        }
+        HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
         // Applications with different keys share this server, so the key file beside its data is accepted, too.
         List<byte[]> accepted = new ArrayList<>(keys.all());
         try {
@@ -179,8 +184,8 @@ record CoordinationServer(
         DevelopmentServer server =
                 new DevelopmentServer(zookeeper.embedded().port(), endpoint.directory(), tick, login);
         log.warn(
-                "No ZooKeeper is configured: the nodes of this machine share a development server at {}. Set"
-                        + " ha.zookeeper.connect-string or ha.zookeeper.embedded.ensemble to survive the loss of a machine",
+                "No ZooKeeper is configured: the nodes of this machine share a development server at {}. Two machines would"
+                        + " have two masters, so set ha.coordination.type=jdbc or ha.zookeeper.connect-string for several machines",
                 server.connectString());
         server.start();
         return new CoordinationServer(server.connectString(), null, login, tick, server);
@@ -195,6 +200,18 @@ record CoordinationServer(
     public void close() {
         if (hosted != null) {
             hosted.close();
+        }
+    }
+
+    private static final class MissingStoreException extends HaException {
+
+        MissingStoreException() {
+            super(
+                    "ha.security.key is set as for several machines, but no coordination store is configured. Each machine"
+                            + " would start its own development ZooKeeper, and elect its own master.",
+                    "Set ha.coordination.type=jdbc to use the application's database, or set ha.zookeeper.connect-string."
+                            + " If all nodes run on one machine, set ha.coordination.single-machine=true.",
+                    null);
         }
     }
 }

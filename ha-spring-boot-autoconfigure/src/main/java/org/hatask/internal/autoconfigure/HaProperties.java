@@ -334,8 +334,8 @@ public record HaProperties(
      * @param type store that the nodes use for membership and election
      * @param dataSource bean name of the data source, for type jdbc. Defaults to the only or primary data source
      * @param sessionTimeout time without a heartbeat after which a node is removed from the cluster, for type jdbc
-     * @param singleMachine whether all nodes run on one machine although a cloud platform is detected. Allows the
-     *     development server, an embedded database and a generated key on such a platform
+     * @param singleMachine whether all nodes run on one machine. Allows the development server with a configured key,
+     *     and that server, an embedded database and a generated key on a cloud platform
      */
     public record CoordinationProperties(
             @DefaultValue("zookeeper") CoordinationType type,

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.TestNodes;
 import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -29,7 +30,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 
-/** Tests how a node obtains the cluster key when no key is configured. */
+/** Tests how a node obtains the cluster key when no key is configured, and which stores a configured key allows. */
 @ExtendWith(OutputCaptureExtension.class)
 class ClusterKeyLookupTest {
 
@@ -102,6 +103,26 @@ class ClusterKeyLookupTest {
     void aNodeThatOtherMachinesCallNeedsAKeyEvenWithALocalZooKeeper() {
         assertStartupFails(
                 "--ha.zookeeper.connect-string=localhost:2181", "--ha.node.host=192.0.2.7", "--" + TestNodes.KEY);
+    }
+
+    @Test
+    void withAConfiguredKeyTheDevelopmentServerNeedsSingleMachine(CapturedOutput output) {
+        ApplicationContextRunner node = new ApplicationContextRunner()
+                .withUserConfiguration(Application.class)
+                .withPropertyValues(
+                        TestNodes.KEY,
+                        "ha.zookeeper.embedded.port=" + FreePorts.one(),
+                        "ha.zookeeper.embedded.data-dir=" + directory);
+
+        node.run(context -> assertThat(context)
+                .getFailure()
+                .hasStackTraceContaining("ha.coordination.type=jdbc")
+                .hasStackTraceContaining("ha.coordination.single-machine=true"));
+        assertThat(directory).isEmptyDirectory();
+
+        node.withPropertyValues("ha.coordination.single-machine=true")
+                .run(context -> assertThat(context).hasNotFailed());
+        assertThat(output).containsPattern("No ZooKeeper is configured.*two masters");
     }
 
     private void assertStartupFails(String... settings) {
