@@ -11,6 +11,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.Pointcuts;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -78,17 +79,32 @@ public final class MethodSecurity {
         }
     }
 
+    /**
+     * Rejects a durable task of a cold standby's bean if the task has method security. {@link SubmissionCheck} needs the bean, so
+     * every user could store the task, and thereby replace a waiting task, halt a key or run the failure handler.
+     */
+    public static void requireNoRule(ListableBeanFactory beans, TaskDefinition task) {
+        if (isSecured(beans, task.method(), AopUtils.getTargetClass(beans.getBean(task.beanName())))) {
+            throw new InvalidTaskException(
+                    "Task '" + task
+                            + "' is durable and has method security, but its @MasterOnly bean does not exist on a"
+                            + " backup with ha.standby=cold. So a submission cannot be authorized.",
+                    "Move the task to a bean without @MasterOnly, set role = MASTER, and call the marked bean from there.");
+        }
+    }
+
     /** Returns the name of an enabled annotation that denies a call without a user, or null. */
     static @Nullable String findRuleThatNeedsUser(ListableBeanFactory beans, TaskDefinition task) {
         Method method = task.method();
         Class<?> type = ClassUtils.getUserClass(
                 Objects.requireNonNullElse(beans.getType(task.beanName(), false), method.getDeclaringClass()));
         String rule = findRuleThatNeedsUser(method, type);
-        return rule != null
-                        && beans.getBeansOfType(Advisor.class, false, false).values().stream()
-                                .anyMatch(advisor -> isSecurity(advisor) && applies(advisor, method, type))
-                ? "@" + ClassUtils.getShortName(rule)
-                : null;
+        return rule != null && isSecured(beans, method, type) ? "@" + ClassUtils.getShortName(rule) : null;
+    }
+
+    private static boolean isSecured(ListableBeanFactory beans, Method method, Class<?> type) {
+        return beans.getBeansOfType(Advisor.class, false, false).values().stream()
+                .anyMatch(advisor -> isSecurity(advisor) && applies(advisor, method, type));
     }
 
     private static @Nullable String findRuleThatNeedsUser(Method method, Class<?> type) {

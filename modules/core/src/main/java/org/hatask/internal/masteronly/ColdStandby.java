@@ -84,7 +84,7 @@ public final class ColdStandby implements Scope, BeanDefinitionRegistryPostProce
         names.forEach(name -> events.removeApplicationListenerBean(ScopedProxyUtils.getTargetBeanName(name)));
     }
 
-    boolean contains(String name) {
+    public boolean contains(String name) {
         return names.contains(name);
     }
 

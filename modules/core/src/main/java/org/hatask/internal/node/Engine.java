@@ -47,6 +47,7 @@ import org.hatask.internal.link.Reachability;
 import org.hatask.internal.link.TaskReceiver;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.masteronly.ColdStandby;
 import org.hatask.internal.masteronly.ComponentDefinition;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.tracing.ObservationListeners;
@@ -253,6 +254,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         registrar.collect();
         components.scan();
         MethodSecurity.requireUsers(context.getBeanFactory(), tasks().all(), settings.propagateUser());
+        context.getBeanProvider(ColdStandby.class).ifAvailable(cold -> tasks().all().stream()
+                .filter(task -> task.isDurable() && cold.contains(task.beanName()))
+                .forEach(task -> MethodSecurity.requireNoRule(context.getBeanFactory(), task)));
         cluster.readiness.listenForStartup();
     }
 

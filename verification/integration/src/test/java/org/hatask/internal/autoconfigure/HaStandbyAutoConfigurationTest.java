@@ -8,10 +8,12 @@ import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.
 import static org.springframework.test.web.servlet.result.MockMvcResultMatchers.status;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.Boot;
+import org.hatask.Delivery;
 import org.hatask.HaException;
 import org.hatask.HaTask;
 import org.hatask.MasterOnly;
@@ -53,6 +55,8 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.security.access.prepost.PreAuthorize;
+import org.springframework.security.config.annotation.method.configuration.EnableMethodSecurity;
 import org.springframework.test.web.servlet.MockMvc;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -138,6 +142,52 @@ class HaStandbyAutoConfigurationTest {
             assertThatExceptionOfType(StandbyException.class).isThrownBy(desk::plain);
             assertThat(MADE).hasValue(0);
         });
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableMethodSecurity
+    static class WithMethodSecurity {}
+
+    @MasterOnly
+    static class ForAdmins {
+        @HaTask(delivery = Delivery.DURABLE)
+        @PreAuthorize("hasRole('ADMIN')")
+        public void close() {}
+    }
+
+    @MasterOnly
+    @PreAuthorize("@owners.include(#account)")
+    static class ForOwners {
+        @HaTask(delivery = Delivery.DURABLE)
+        public void close(String account) {}
+    }
+
+    @MasterOnly
+    static class WithOpenSubmission {
+        @HaTask
+        @PreAuthorize("hasRole('ADMIN')")
+        public void close() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void note() {}
+    }
+
+    @Test
+    void aDurableTaskWhoseSubmissionCannotBeAuthorizedStopsTheStart() {
+        WebApplicationContextRunner secured = cold.withUserConfiguration(WithMethodSecurity.class)
+                .withConfiguration(Boot.DATABASE)
+                .withConfiguration(AutoConfigurations.of(HaTaskStoreAutoConfiguration.class))
+                .withPropertyValues("ha.task-store.type=jdbc");
+
+        for (Class<?> bean : List.of(ForAdmins.class, ForOwners.class)) {
+            secured.withBean("books", bean).run(context -> assertThat(context)
+                    .getFailure()
+                    .hasMessageContainingAll("books.close", "method security", "ha.standby=cold"));
+        }
+        secured.withBean(WithOpenSubmission.class)
+                .run(context -> assertThat(context).hasNotFailed());
+        secured.withBean(ForAdmins.class).withPropertyValues("ha.standby=warm").run(context -> assertThat(context)
+                .hasNotFailed());
     }
 
     @Test
