@@ -1,6 +1,7 @@
 package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.sun.source.util.JavacTask;
 import java.io.IOException;
@@ -23,11 +24,19 @@ import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 import org.hatask.internal.definition.TaskDefaults;
 import org.hatask.internal.definition.TaskDefinitionFactory;
+import org.hatask.spi.TaskUserResolver;
 import org.hatask.support.Documentation;
 import org.hatask.support.Documentation.Sample;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.BeanUtils;
+import org.springframework.security.authentication.LockedException;
+import org.springframework.security.core.GrantedAuthority;
+import org.springframework.security.core.authority.AuthorityUtils;
+import org.springframework.security.core.userdetails.User;
+import org.springframework.security.core.userdetails.UserDetailsService;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /**
  * Compiles the Java samples in the documentation, as class members or as method statements, and validates their task
@@ -75,9 +84,11 @@ class JavaSamplesTest {
             "org.springframework.http.HttpMethod",
             "org.springframework.jdbc.core.simple.JdbcClient",
             "org.springframework.scheduling.annotation.Scheduled",
+            "org.springframework.security.authentication.AccountStatusUserDetailsChecker",
             "org.springframework.security.authentication.UsernamePasswordAuthenticationToken",
             "org.springframework.security.config.Customizer",
             "org.springframework.security.config.web.server.ServerHttpSecurity",
+            "org.springframework.security.core.authority.AuthorityUtils",
             "org.springframework.security.core.userdetails.UserDetailsService",
             "org.springframework.security.web.server.SecurityWebFilterChain",
             "org.springframework.security.web.server.util.matcher.ServerWebExchangeMatcher",
@@ -169,6 +180,30 @@ class JavaSamplesTest {
     void everySampleCompiles() {
         assertThat(samples).hasSizeGreaterThan(20);
         assertThat(mistakes).isEmpty();
+    }
+
+    @Test
+    void theResolverOfUsersAddsNoAuthorityAndRejectsALockedAccount() throws Exception {
+        UserDetailsService users = name -> User.withUsername(name)
+                .password("secret")
+                .authorities("read", "write")
+                .accountLocked(name.equals("locked"))
+                .build();
+        String sample = samples.keySet().stream()
+                .filter(name -> samples.get(name).text().contains("TaskUserResolver taskUsers("))
+                .findFirst()
+                .orElseThrow();
+        try (URLClassLoader loader = new URLClassLoader(
+                new URL[] {classes.toUri().toURL()}, getClass().getClassLoader())) {
+            TaskUserResolver resolver = ReflectionTestUtils.invokeMethod(
+                    (Object) BeanUtils.instantiateClass(loader.loadClass(sample)), "taskUsers", users);
+            List<GrantedAuthority> stored = AuthorityUtils.createAuthorityList("read", "revoked");
+
+            assertThat(resolver.resolve("ann", stored).getAuthorities())
+                    .extracting(GrantedAuthority::getAuthority)
+                    .containsExactly("read");
+            assertThatExceptionOfType(LockedException.class).isThrownBy(() -> resolver.resolve("locked", stored));
+        }
     }
 
     @Test

@@ -27,7 +27,8 @@ public interface TaskUserResolver {
      * task's method, so the task's {@code retry} applies.
      *
      * @param name the name of the user who submitted the task; empty if the principal declared no name
-     * @param authorities the authorities that the user had at the submission
+     * @param authorities the authorities that the user had at the submission. Grant no others, because the login may have had fewer
+     *     than the account
      * @return an authenticated user, or null to reject the user
      */
     @Nullable
