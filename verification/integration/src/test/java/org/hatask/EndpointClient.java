@@ -25,19 +25,27 @@ record EndpointClient(int port) {
         return HTTP.send(request(path).build(), BodyHandlers.discarding()).statusCode();
     }
 
+    int status(String path, String command) throws Exception {
+        return exchange(path, command).statusCode();
+    }
+
     /** Sends a command that is written with single quotes, and returns the message of the response. */
     String post(String path, String command, int status) throws Exception {
         return send(path, command, status).get("message").asText();
     }
 
     JsonNode send(String path, String command, int status) throws Exception {
-        HttpResponse<String> response = HTTP.send(
+        HttpResponse<String> response = exchange(path, command);
+        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
+        return new ObjectMapper().readTree(response.body());
+    }
+
+    private HttpResponse<String> exchange(String path, String command) throws Exception {
+        return HTTP.send(
                 request(path)
                         .POST(HttpRequest.BodyPublishers.ofString(command.replace('\'', '"')))
                         .build(),
                 BodyHandlers.ofString());
-        assertThat(response.statusCode()).as(response.body()).isEqualTo(status);
-        return new ObjectMapper().readTree(response.body());
     }
 
     private HttpRequest.Builder request(String path) {

@@ -5,11 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.security.Principal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.test.HaClusterTest;
@@ -17,9 +20,12 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.security.authentication.UsernamePasswordAuthenticationToken;
+import org.springframework.security.core.userdetails.User;
 
 /** Tests the history of operator commands, and the deletion of tasks. */
 @TasksInH2
@@ -128,6 +134,28 @@ class TaskCommandsTest {
             operator.tryCommand(section, "cancel", "why=" + section);
             assertThat(awaitEntry(section, "REFUSED").path("section").asText()).isEqualTo(section);
         }
+    }
+
+    @Test
+    void theHistoryHasOnlyTheDeclaredNameOfAnOperator() {
+        record Account(String name, String token) {}
+        record Login(Principal getPrincipal) implements SecurityContext {
+            @Override
+            public boolean isUserInRole(String role) {
+                return true;
+            }
+        }
+        HaEndpoint endpoint = operator.node().getBean(HaEndpoint.class);
+
+        Map.of("(unnamed)", new Account("olga", "secret"), "olga", new User("olga", "secret", List.of()))
+                .forEach((name, principal) -> {
+                    Login login =
+                            new Login(UsernamePasswordAuthenticationToken.authenticated(principal, null, List.of()));
+                    endpoint.command(login, "drain", "n2", "no-such-group", null, "by " + name);
+
+                    assertThat(awaitEntry("by " + name, "REFUSED").path("by").asText())
+                            .isEqualTo(name);
+                });
     }
 
     @Test

@@ -51,13 +51,14 @@ public record TaskOperator(ApplicationContext node) {
 
     /** Returns the details of a task, a batch or a schedule. */
     public JsonNode detail(String section, String subject, String... parameters) {
-        return invoke("detail", Map.of("section", section, "subject", subject), parameters)
+        return invoke("section", Map.of("path", new String[] {section, subject}), parameters)
                 .requireSuccess();
     }
 
     /** Returns a section of the endpoint. */
     public JsonNode read(String section, String... parameters) {
-        return invoke("section", Map.of("section", section), parameters).requireSuccess();
+        return invoke("section", Map.of("path", new String[] {section}), parameters)
+                .requireSuccess();
     }
 
     /** Returns the attempts of a task, oldest first. */
@@ -74,7 +75,7 @@ public record TaskOperator(ApplicationContext node) {
     public Response tryCommand(String section, String action, String... parameters) {
         return invoke(
                 "sectionCommand",
-                Map.of("caller", SecurityContext.NONE, "section", section, "action", action),
+                Map.of("caller", SecurityContext.NONE, "path", new String[] {section}, "action", action),
                 parameters);
     }
 

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import org.hatask.internal.text.OneLine;
 import org.springframework.boot.actuate.endpoint.EndpointId;
 import org.springframework.boot.actuate.endpoint.InvocationContext;
@@ -15,30 +14,33 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.invoke.ParameterMappingException;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.boot.actuate.endpoint.web.WebServerNamespace;
 
 /**
  * Refuses a command of {@link HaEndpoint} that has an unknown or malformed parameter. Spring Boot drops unknown parameters, so a misspelled
- * filter would make the command apply to more tasks than intended. So would a filter whose value is null. Thread-safe.
+ * filter would make the command apply to more tasks than intended. So would a filter whose value is null.
+ *
+ * <p>Also ensures that only the path selects what is read or changed, because security rules see only the path. Spring Boot lets the query
+ * or the body replace a path variable of the same name. So the endpoint takes its path as an array, which no query or body can yield.
+ * Thread-safe.
  */
 public final class CommandParameterCheck implements OperationInvokerAdvisor {
 
     private static final EndpointId ENDPOINT = EndpointId.of("ha");
 
     /** The path variable, which Spring Boot passes together with the parameters. */
-    private static final String SECTION = "section";
-
-    /** A parameter of the method that only JMX passes. */
-    private static final String CALLER = "caller";
+    private static final String PATH = "path";
 
     /** Spring Security accepts its token as a query parameter. */
-    private static final Set<String> ALWAYS_ALLOWED = Set.of(SECTION, CALLER, "_csrf");
+    private static final String CSRF = "_csrf";
 
     /** Without one of these parameters, a command applies to more tasks, schedules or masters. */
-    private static final List<String> FILTERS = List.of("id", "task", "state", "key", "error", "unresolved", "group");
+    private static final List<String> FILTERS =
+            List.of("id", "task", "state", "key", "error", "unresolved", "asOf", "group", "epoch");
 
-    /** The commands for nodes have no section. */
+    private static final List<String> NODE_PARAMETERS = List.of("action", "node", "group", "epoch", "why");
+
     private static final Map<String, List<String>> PARAMETERS_BY_SECTION = Map.of(
-            "", List.of("action", "node", "group", "epoch", "why"),
             "durable", List.of("action", "id", "task", "state", "key", "error", "unresolved", "asOf", "after", "why"),
             "schedules", List.of("action", "task", "id", "cron", "zone", "time", "why"),
             "batches", List.of("action", "id", "why"),
@@ -47,22 +49,31 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
     @Override
     public OperationInvoker apply(
             EndpointId endpoint, OperationType type, OperationParameters parameters, OperationInvoker invoker) {
-        if (!endpoint.equals(ENDPOINT) || type != OperationType.WRITE) {
+        if (!endpoint.equals(ENDPOINT)) {
             return invoker;
         }
-        boolean hasSection =
-                parameters.stream().anyMatch(parameter -> parameter.getName().equals(SECTION));
+        boolean hasPath =
+                parameters.stream().anyMatch(parameter -> parameter.getName().equals(PATH));
         return context -> {
             Map<String, Object> arguments = givenArguments(context);
-            List<String> known = PARAMETERS_BY_SECTION.get(hasSection ? String.valueOf(arguments.get(SECTION)) : "");
-            Optional<String> unknown = known == null ? Optional.empty() : findUnknown(arguments, known);
+            if (!((hasPath ? arguments.remove(PATH) : new String[0]) instanceof String[] path)) {
+                return refuse("'path' is not a parameter. Name the section in the URL.");
+            }
+            if (type == OperationType.READ) {
+                return invoker.invoke(context);
+            }
+            List<String> known = hasPath ? PARAMETERS_BY_SECTION.get(String.join("/", path)) : NODE_PARAMETERS;
+            if (known == null) {
+                return new WebEndpointResponse<>(new StoreRequests.Message("This section has no commands."), 404);
+            }
+            Optional<String> unknown = findUnknown(arguments, known);
             if (unknown.isPresent()) {
                 return refuse("'" + OneLine.of(unknown.get()) + "' is not a known parameter. Use only "
                         + String.join(", ", known) + ".");
             }
             Optional<String> nullFilter = findNullFilter(arguments);
             if (nullFilter.isPresent()) {
-                return refuse("'" + nullFilter.get() + "' must not be null. Give it a value, or leave it out.");
+                return refuse("'" + nullFilter.get() + "' must have a value. Give it one, or leave it out.");
             }
             try {
                 return invoker.invoke(context);
@@ -73,10 +84,11 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
         };
     }
 
-    /** Leaves out the null values of JMX, which passes every parameter of the method. */
+    /** Leaves out the caller and the null values of JMX, which passes every parameter of the method. */
     private static Map<String, Object> givenArguments(InvocationContext context) {
         Map<String, Object> arguments = new HashMap<>(context.getArguments());
-        if (arguments.containsKey(CALLER)) {
+        if (!context.canResolve(WebServerNamespace.class)) {
+            arguments.remove("caller");
             arguments.values().removeIf(Objects::isNull);
         }
         return arguments;
@@ -84,13 +96,15 @@ public final class CommandParameterCheck implements OperationInvokerAdvisor {
 
     private static Optional<String> findUnknown(Map<String, Object> arguments, List<String> known) {
         return arguments.keySet().stream()
-                .filter(name -> !known.contains(name) && !ALWAYS_ALLOWED.contains(name))
+                .filter(name -> !known.contains(name) && !name.equals(CSRF))
                 .findFirst();
     }
 
     private static Optional<String> findNullFilter(Map<String, Object> arguments) {
         return FILTERS.stream()
-                .filter(name -> arguments.containsKey(name) && arguments.get(name) == null)
+                .filter(arguments::containsKey)
+                // Spring converts an empty text to a null number.
+                .filter(name -> arguments.get(name) == null || (name.equals("epoch") && "".equals(arguments.get(name))))
                 .findFirst();
     }
 

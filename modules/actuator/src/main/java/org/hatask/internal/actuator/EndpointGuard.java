@@ -31,6 +31,9 @@ public final class EndpointGuard {
      */
     private static final Pattern LOOPBACK_HOST = Pattern.compile("localhost|127(\\.\\d+){3}|\\[::1]");
 
+    /** Spring Boot drops empty segments, but a security rule for {@code /ha/durable} does not match {@code /ha/durable/}. */
+    private static final Pattern EMPTY_SEGMENT = Pattern.compile("/(/|;|$)");
+
     private final boolean loopbackOnly;
     private final Set<String> names;
 
@@ -69,6 +72,7 @@ public final class EndpointGuard {
      * @param headers the names of all headers
      */
     public record EndpointRequest(
+            String path,
             boolean write,
             boolean loggedIn,
             @Nullable String receivedAt,
@@ -76,6 +80,9 @@ public final class EndpointGuard {
             Stream<String> headers) {}
 
     public AccessDecision decide(EndpointRequest request) {
+        if (EMPTY_SEGMENT.matcher(request.path()).find()) {
+            return AccessDecision.NOT_FOUND;
+        }
         String host = hostWithoutPort(request.host());
         if (loopbackOnly
                 && !(LOOPBACK_HOST.matcher(host).matches()

@@ -2,12 +2,14 @@ package org.hatask.internal.actuator;
 
 import static org.hatask.internal.actuator.StoreRequests.respond;
 
+import java.security.Principal;
 import java.util.HashMap;
 import java.util.Map;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.SectionCommand;
+import org.hatask.internal.context.UserContext;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.node.ClusterParts;
@@ -19,6 +21,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ObjectUtils;
 
 /**
@@ -30,6 +33,9 @@ import org.springframework.util.ObjectUtils;
  */
 @Endpoint(id = "ha", defaultAccess = Access.READ_ONLY)
 public class HaEndpoint {
+
+    private static final boolean HAS_SPRING_SECURITY =
+            ClassUtils.isPresent("org.springframework.security.core.Authentication", HaEndpoint.class.getClassLoader());
 
     private final HaReporter reporter;
     private final CommandHandler commandHandler;
@@ -66,6 +72,7 @@ public class HaEndpoint {
      * matches}, {@code activity}, {@code schedules}, {@code batches} and {@code limits} are not part of the full report, because they query
      * the store. The optional parameters apply only to these sections; see {@link FilterParameters}.
      *
+     * @param path the section, which a subject may follow for a {@link #detail}. {@link CommandParameterCheck} explains the array
      * @param id selects one durable task
      * @param action the command whose tasks the section {@code matches} counts
      * @param after the value {@code next} of the previous page
@@ -75,7 +82,7 @@ public class HaEndpoint {
     @SuppressWarnings("InvalidParam") // The comment names sections, not parameters.
     @ReadOperation
     public @Nullable Object section(
-            @Selector String section,
+            @Selector(match = Selector.Match.ALL_REMAINING) String[] path,
             // Spring Boot recognizes optional parameters by Spring's own annotation.
             @org.springframework.lang.Nullable String task,
             @org.springframework.lang.Nullable String state,
@@ -88,8 +95,11 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String after,
             @org.springframework.lang.Nullable String limit,
             @org.springframework.lang.Nullable String search) {
+        if (path.length != 1) {
+            return path.length == 2 ? detail(path[0], path[1], key, after, id) : null;
+        }
         FilterParameters filter = new FilterParameters(task, state, key, error, unresolved, asOf, after);
-        return respond(() -> switch (section) {
+        return respond(() -> switch (path[0]) {
             case "durable" -> tasks.overview(filter, id, limit);
             case "errors" -> tasks.errors(filter);
             case "matches" -> tasks.matches(action, filter);
@@ -97,7 +107,7 @@ public class HaEndpoint {
             case "schedules" -> schedules.list(task, state, search, after, limit);
             case "batches" -> batches.overview(state, after, limit);
             case "limits" -> limits.overview();
-            default -> reportSection(section);
+            default -> reportSection(path[0]);
         });
     }
 
@@ -199,14 +209,8 @@ public class HaEndpoint {
      * @param after the value {@code next} of the previous response for a batch
      * @param id the id of a schedule
      */
-    @ReadOperation
     public @Nullable Object detail(
-            @Selector String section,
-            @Selector String subject,
-            // Spring Boot recognizes optional parameters by Spring's own annotation.
-            @org.springframework.lang.Nullable String key,
-            @org.springframework.lang.Nullable String after,
-            @org.springframework.lang.Nullable String id) {
+            String section, String subject, @Nullable String key, @Nullable String after, @Nullable String id) {
         return respond(() -> switch (section) {
             case "explain" -> reporter.explain(subject, key);
             case "durable" -> tasks.detail(subject);
@@ -237,7 +241,7 @@ public class HaEndpoint {
     @WriteOperation
     public @Nullable Object sectionCommand(
             SecurityContext caller,
-            @Selector String section,
+            @Selector(match = Selector.Match.ALL_REMAINING) String[] path,
             @org.springframework.lang.Nullable String action,
             @org.springframework.lang.Nullable String id,
             @org.springframework.lang.Nullable String task,
@@ -270,6 +274,7 @@ public class HaEndpoint {
         parameters.put("name", name);
         parameters.put("concurrency", concurrency);
         parameters.put("rate", rate);
+        String section = String.join("/", path);
         SectionCommand command = recorder.received(nameOf(caller), why, section, action, parameters);
         return respond(() -> recorder.run(command, () -> switch (section) {
             case "durable" -> taskCommands.command(action, id, filter);
@@ -281,8 +286,10 @@ public class HaEndpoint {
     }
 
     private static String nameOf(SecurityContext caller) {
-        return caller.getPrincipal() == null
-                ? "anonymous"
-                : caller.getPrincipal().getName();
+        Principal user = caller.getPrincipal();
+        if (user == null) {
+            return "anonymous";
+        }
+        return HAS_SPRING_SECURITY ? UserContext.displayName(user) : user.getName();
     }
 }

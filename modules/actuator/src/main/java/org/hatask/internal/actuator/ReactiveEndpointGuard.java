@@ -48,6 +48,7 @@ public final class ReactiveEndpointGuard implements WebFilter {
     private EndpointGuard.EndpointRequest toGuardRequest(ServerHttpRequest request, boolean loggedIn) {
         InetSocketAddress local = request.getLocalAddress();
         return new EndpointGuard.EndpointRequest(
+                request.getPath().value(),
                 !EndpointGuard.READ_METHODS.contains(request.getMethod().name()),
                 loggedIn,
                 behindProxy || local == null || local.isUnresolved()

@@ -58,6 +58,7 @@ public final class ServletEndpointGuard {
     private static EndpointGuard.EndpointRequest toGuardRequest(HttpServletRequest request) {
         HttpServletRequest received = received(request);
         return new EndpointGuard.EndpointRequest(
+                request.getRequestURI(),
                 !EndpointGuard.READ_METHODS.contains(request.getMethod()),
                 request.getUserPrincipal() != null,
                 received.getProtocol().equals("HTTP/1.0") ? null : received.getLocalAddr(),

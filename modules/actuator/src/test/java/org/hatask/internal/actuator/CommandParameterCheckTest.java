@@ -25,7 +25,7 @@ class CommandParameterCheckTest {
         OperationParameters parameters = new OperationMethod(method, OperationType.WRITE).getParameters();
         Map<String, Object> arguments = new HashMap<>();
         parameters.forEach(parameter -> arguments.put(parameter.getName(), null));
-        arguments.putAll(Map.of("caller", "", "section", "batches", "action", "cancel", "id", "batch-1"));
+        arguments.putAll(Map.of("caller", "", "path", new String[] {"batches"}, "action", "cancel", "id", "batch-1"));
 
         OperationInvoker checked = new CommandParameterCheck()
                 .apply(EndpointId.of("ha"), OperationType.WRITE, parameters, context -> "executed");

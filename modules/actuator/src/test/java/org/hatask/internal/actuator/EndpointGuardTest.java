@@ -16,11 +16,11 @@ class EndpointGuardTest {
     private final EndpointGuard production = new EndpointGuard(false, Stream.of("Node1.acme.example"));
 
     private static EndpointRequest reading(String receivedAt, String host, String... headers) {
-        return new EndpointRequest(false, false, receivedAt, host, Stream.of(headers));
+        return new EndpointRequest("/actuator/ha", false, false, receivedAt, host, Stream.of(headers));
     }
 
     private static EndpointRequest command(boolean loggedIn, String host) {
-        return new EndpointRequest(true, loggedIn, "10.0.0.1", host, Stream.empty());
+        return new EndpointRequest("/actuator/ha", true, loggedIn, "10.0.0.1", host, Stream.empty());
     }
 
     @ParameterizedTest

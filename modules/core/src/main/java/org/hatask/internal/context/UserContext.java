@@ -1,5 +1,6 @@
 package org.hatask.internal.context;
 
+import java.security.Principal;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -70,6 +71,11 @@ public final class UserContext implements CallerContext {
                 SingletonSupplier.of(() -> Optional.ofNullable(strategy.getIfUnique())),
                 beans.getBeanProvider(TaskUserResolver.class),
                 enabled);
+    }
+
+    /** Returns the name that a user declares. {@link Authentication#getName} may instead print all fields of the principal. */
+    public static String displayName(Principal user) {
+        return user instanceof Authentication login ? UserSummary.of(login).displayName() : user.getName();
     }
 
     @Override
