@@ -40,6 +40,8 @@
       <modules>
         <module>project-checks</module>
         <module>integration/boot3</module>
+        <module>compatibility/unchanged-app/without</module>
+        <module>compatibility/unchanged-app/with</module>
         <module>compatibility/annotations</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
@@ -73,6 +75,8 @@
       <modules>
         <module>project-checks</module>
         <module>integration/boot3</module>
+        <module>compatibility/unchanged-app/without</module>
+        <module>compatibility/unchanged-app/with</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
         <module>benchmarks</module>

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.hatask.Boot;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;
@@ -16,9 +18,9 @@ import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 
-/** Runs with the starter's real dependencies, because its exclusions are part of the rule. */
+/** Runs with the starter's real dependencies, because they decide whether Spring Cloud counts as declared. */
 @EachGeneration
-class BundledLibrariesTest {
+class AddedLibrariesTest {
 
     @ImportAutoConfiguration({
         CompatibilityVerifierAutoConfiguration.class,
@@ -57,5 +59,28 @@ class BundledLibrariesTest {
                 .run(context -> assertThat(
                                 context.getBean(DiscoveryClient.class).getServices())
                         .containsExactly("shop"));
+    }
+
+    @Test
+    void anExposedRefreshEndpointKeepsItsBeans() {
+        application
+                .withPropertyValues("management.endpoints.web.exposure.include=health,refresh")
+                .run(context -> assertThat(context).hasSingleBean(ContextRefresher.class));
+    }
+
+    @EnableAutoConfiguration
+    static class Complete {}
+
+    static class OwnComponent {}
+
+    @Test
+    void theApplicationsComponentsMayHaveTheNamesOfResilience4jsBeans() {
+        new ApplicationContextRunner()
+                .withPropertyValues(Boot.NO_DATABASE, "ha.enabled=false")
+                .withBean("rateLimiterAspect", OwnComponent.class)
+                .withBean("retryRegistry", OwnComponent.class)
+                .withBean("circuitBreakerAspect", OwnComponent.class)
+                .withUserConfiguration(Complete.class)
+                .run(context -> assertThat(context).getBeans(OwnComponent.class).hasSize(3));
     }
 }
