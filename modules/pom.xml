@@ -15,6 +15,7 @@
 
   <modules>
     <module>api</module>
+    <module>jackson</module>
     <module>codec</module>
     <module>coordination</module>
     <module>core</module>

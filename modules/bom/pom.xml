@@ -25,6 +25,11 @@
       </dependency>
       <dependency>
         <groupId>org.hatask</groupId>
+        <artifactId>ha-jackson</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.hatask</groupId>
         <artifactId>ha-codec</artifactId>
         <version>${project.version}</version>
       </dependency>

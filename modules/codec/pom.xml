@@ -26,8 +26,8 @@
       <artifactId>spring-aop</artifactId>
     </dependency>
     <dependency>
-      <groupId>com.fasterxml.jackson.core</groupId>
-      <artifactId>jackson-core</artifactId>
+      <groupId>org.hatask</groupId>
+      <artifactId>ha-jackson</artifactId>
     </dependency>
     <dependency>
       <groupId>org.hibernate.orm</groupId>

@@ -19,7 +19,6 @@
     <java.version>17</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}"</argLine>
     <netty.version>4.2.22.Final</netty.version>
-    <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -123,7 +122,7 @@
                     <exclude>org.apache.zookeeper:*:(,3.9.6)</exclude>
                     <exclude>org.apache.curator:*:(,5.9.0)</exclude>
                     <exclude>io.netty:netty-handler:(,4.2.22.Final)</exclude>
-                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>
                   </excludes>
                 </bannedDependencies>
               </rules>

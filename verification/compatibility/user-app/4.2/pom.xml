@@ -21,7 +21,6 @@
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
     <shedlock.version>7.6.0</shedlock.version>
     <netty.version>4.2.22.Final</netty.version>
-    <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <skipTests>false</skipTests>
@@ -128,7 +127,7 @@
                     <exclude>org.apache.zookeeper:*:(,3.9.6)</exclude>
                     <exclude>org.apache.curator:*:(,5.9.0)</exclude>
                     <exclude>io.netty:netty-handler:(,4.2.22.Final)</exclude>
-                    <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.21.10)</exclude>
+                    <exclude>com.fasterxml.jackson.core:jackson-databind</exclude>
                   </excludes>
                 </bannedDependencies>
               </rules>

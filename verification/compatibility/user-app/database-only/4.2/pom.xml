@@ -19,7 +19,6 @@
     <java.version>17</java.version>
     <argLine>"-Djava.io.tmpdir=${project.build.directory}" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</argLine>
     <spring-boot.aot.jvmArguments>-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MetaspaceSize=256m</spring-boot.aot.jvmArguments>
-    <jackson-2-bom.version>2.21.10</jackson-2-bom.version>
     <jackson-bom.version>3.1.10</jackson-bom.version>
     <maven.deploy.skip>true</maven.deploy.skip>
     <skipTests>false</skipTests>

@@ -1,6 +1,5 @@
 package org.hatask.internal.codec;
 
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
@@ -10,6 +9,7 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.springframework.util.function.SingletonSupplier;
+import shaded.hatask.jackson.core.JsonToken;
 
 /** Serializes an enum constant by its name. */
 final class EnumShape extends Shape {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes a {@code JsonNode} of Jackson 2 or 3 as the equivalent maps, lists and scalars. Uses reflection, because
- * the library depends on only one of the two Jackson versions.
+ * the node belongs to the application's Jackson, and not to HA Task's own copy.
  */
 final class JsonNodeShape extends Shape {
 

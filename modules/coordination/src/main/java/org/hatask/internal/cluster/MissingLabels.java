@@ -1,6 +1,5 @@
 package org.hatask.internal.cluster;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -10,6 +9,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * The {@link Labels} that are required but absent, for each task and group. Every node publishes the labels that it lacks by the

@@ -1,15 +1,5 @@
 package org.hatask.internal.tracing;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
-import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
-import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
@@ -32,6 +22,16 @@ import org.hatask.internal.context.CallerContext;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import shaded.hatask.jackson.core.JsonProcessingException;
+import shaded.hatask.jackson.core.json.JsonWriteFeature;
+import shaded.hatask.jackson.databind.DeserializationFeature;
+import shaded.hatask.jackson.databind.JsonNode;
+import shaded.hatask.jackson.databind.ObjectMapper;
+import shaded.hatask.jackson.databind.SerializationFeature;
+import shaded.hatask.jackson.databind.cfg.JsonNodeFeature;
+import shaded.hatask.jackson.databind.json.JsonMapper;
+import shaded.hatask.jackson.databind.node.ObjectNode;
+import shaded.hatask.jackson.datatype.jsr310.JavaTimeModule;
 
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context

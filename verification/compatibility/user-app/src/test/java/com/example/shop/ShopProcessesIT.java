@@ -3,8 +3,7 @@ package com.example.shop;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.jayway.jsonpath.JsonPath;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
@@ -156,12 +155,12 @@ class ShopProcessesIT {
     private static Map<Long, String> threads(int port) throws IOException {
         URL endpoint =
                 URI.create("http://localhost:" + port + "/actuator/threaddump").toURL();
-        JsonNode dump = new ObjectMapper().readTree(endpoint.openStream());
+        List<Map<String, Object>> threads = JsonPath.read(endpoint.openStream(), "$.threads");
         Map<Long, String> names = new TreeMap<>();
-        for (JsonNode thread : dump.path("threads")) {
-            String name = thread.path("threadName").asText();
+        for (Map<String, Object> thread : threads) {
+            String name = (String) thread.get("threadName");
             if (name.matches("ha-.*|Curator-.*|.*-(Event|Send)Thread.*|container-.*")) {
-                names.put(thread.path("threadId").asLong(), name);
+                names.put(((Number) thread.get("threadId")).longValue(), name);
             }
         }
         return names;

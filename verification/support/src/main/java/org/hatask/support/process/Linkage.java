@@ -77,10 +77,10 @@ public final class Linkage implements AutoCloseable {
         }
     }
 
-    /** Matches the published modules, in the reactor or in a repository, except test fixtures and the starters, which have no classes. */
+    /** Matches the published modules, in the reactor or in a repository, except test fixtures, the starters and the copy of Jackson. */
     private static boolean isOurs(Path library) {
         String path = library.toString().replace('\\', '/');
-        return !path.matches(".*(-starter(/target/classes|[^/]*\\.jar)|-tests\\.jar)")
+        return !path.matches(".*((-starter|jackson)(/target/classes|[^/]*\\.jar)|-tests\\.jar)")
                 && path.matches(".*/((modules/[^/]+|ha-spring-boot-autoconfigure)/target/classes|ha-[^/]+\\.jar)");
     }
 

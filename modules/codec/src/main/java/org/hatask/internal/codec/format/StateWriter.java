@@ -1,6 +1,5 @@
 package org.hatask.internal.codec.format;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -11,6 +10,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import shaded.hatask.jackson.core.JsonGenerator;
 
 /**
  * Writes one list of values as JSON for {@code StateFormat}; {@link StateReader} reads the output. JSON objects and
