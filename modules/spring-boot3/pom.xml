@@ -18,12 +18,17 @@
       <artifactId>ha-spring-boot-autoconfigure</artifactId>
     </dependency>
 
-    <!-- Includes only the parts of these libraries that HA Task needs. An application that uses them directly declares them itself. -->
+    <!--
+      BouncyCastle and the cache starter would change the application. With the type "pom", Maven does not confuse this dependency
+      with the application's own one, so the exclusions take nothing from the application. No BOM manages the version of this type.
+    -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
+      <version>4.3.3</version>
+      <type>pom</type>
       <exclusions>
-        <!-- BundledLibraries relies on this exclusion. -->
+        <!-- If this jar is present, the application has declared Spring Cloud itself; see LibraryConfigurationFilter. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-starter</artifactId>
@@ -32,41 +37,11 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-cache</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>org.springframework.security</groupId>
-          <artifactId>spring-security-crypto</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.stoyanr</groupId>
-          <artifactId>evictor</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.projectreactor.addons</groupId>
-          <artifactId>reactor-extra</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-spring-boot3</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-bulkhead</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-ratelimiter</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-retry</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-timelimiter</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
 
     <!-- Used only if the application has them. -->

@@ -32,12 +32,17 @@
       </exclusions>
     </dependency>
 
-    <!-- Includes only the parts of these libraries that HA Task needs. An application that uses them directly declares them itself. -->
+    <!--
+      BouncyCastle and the cache starter would change the application. With the type "pom", Maven does not confuse this dependency
+      with the application's own one, so the exclusions take nothing from the application. No BOM manages the version of this type.
+    -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
+      <version>5.1.0</version>
+      <type>pom</type>
       <exclusions>
-        <!-- BundledLibraries relies on this exclusion. -->
+        <!-- If this jar is present, the application has declared Spring Cloud itself; see LibraryConfigurationFilter. -->
         <exclusion>
           <groupId>org.springframework.cloud</groupId>
           <artifactId>spring-cloud-starter</artifactId>
@@ -46,18 +51,6 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-cache</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>org.springframework.security</groupId>
-          <artifactId>spring-security-crypto</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>com.stoyanr</groupId>
-          <artifactId>evictor</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.projectreactor.addons</groupId>
-          <artifactId>reactor-extra</artifactId>
-        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -65,24 +58,6 @@
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-spring-boot4</artifactId>
       <version>${resilience4j.version}</version>
-      <exclusions>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-bulkhead</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-ratelimiter</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-retry</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.github.resilience4j</groupId>
-          <artifactId>resilience4j-timelimiter</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
 
     <!-- Used only if the application has them. -->

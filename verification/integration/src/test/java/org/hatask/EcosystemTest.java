@@ -195,7 +195,7 @@ class EcosystemTest {
 
     /** Exposes all endpoints, so that this test detects a new endpoint of a transitive library. */
     @Test
-    void theStarterAddsNothingOverHttpButItsOwnEndpointAndAViewOfTheBreakers() {
+    void theStarterAddsNothingOverHttpButItsOwnEndpointAndThoseOfResilience4j() {
         Set<String> added = operations(nodes.node("n1"));
         try (ConfigurableApplicationContext without = startWithout(Plain.class)) {
             added.removeAll(operations(without));
@@ -204,10 +204,10 @@ class EcosystemTest {
                     + nodes.node("n1").getBeanDefinitionCount());
         }
 
+        // This application configures Resilience4j, so it may also change its breakers.
         assertThat(added)
-                .allMatch(operation -> operation.startsWith("GET circuitbreaker")
-                        || operation.startsWith("GET ha")
-                        || operation.startsWith("POST ha"));
+                .allMatch(operation -> operation.matches(
+                        "(GET|POST) (ha|circuitbreaker).*|GET (bulkhead|ratelimiter|retr|timelimiter|timer).*"));
         assertThat(added).contains("GET circuitbreakers", "GET ha");
     }
 

@@ -54,7 +54,8 @@ public final class TestNodes implements AutoCloseable {
     /** Matches auto-configurations that few tests need and that would slow down the start of all others. */
     private static final Pattern SELDOM_NEEDED = Pattern.compile("org\\.springframework\\.boot\\..*("
             + "[mM]etrics|[oO]bservation|Observability|tracing|OpenTelemetry|[cC]lient|jdbc|sql|transaction|cache|Jmx|audit|info|exchanges|mappings"
-            + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*");
+            + "|(Beans|Report|Dump|Loggers|LogFileWeb|Sbom|ScheduledTasks|Shutdown|Startup)Endpoint).*"
+            + "|io\\.github\\.resilience4j\\..*(Bulkhead|RateLimiter|Retry|TimeLimiter|Timer).*");
 
     private static final String EXCLUDE_SELDOM_NEEDED =
             ImportCandidates.load(AutoConfiguration.class, null).getCandidates().stream()

@@ -1,6 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.hatask.internal.intercept.TestSupport;
@@ -25,7 +26,7 @@ import org.springframework.core.env.PropertySource;
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
  *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@link EndpointExposure}.
- *   <li>Resilience4j's endpoint is read-only, unless the application uses that library itself.
+ *   <li>Resilience4j's endpoint is read-only, unless the application configures that library or names the endpoint.
  *   <li>If the node uses ZooKeeper, that library logs only errors.
  *   <li>A {@code @SpringBootTest} does not join a cluster.
  * </ul>
@@ -83,7 +84,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
             defaults.put(EXPOSURE_PROPERTY, "health,ha");
         }
-        if (!BundledLibraries.isResilience4jDeclared()) {
+        if (!hasProperties(environment, "resilience4j") && !exposes(environment, "circuitbreakers")) {
             makeReadOnly(environment, defaults, "circuitbreakers");
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));
@@ -135,6 +136,20 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         return Binder.get(environment)
                 .bind(property, Bindable.listOf(String.class))
                 .isBound();
+    }
+
+    static boolean hasProperties(Environment environment, String prefix) {
+        return Binder.get(environment)
+                .bind(prefix, Bindable.mapOf(String.class, Object.class))
+                .isBound();
+    }
+
+    /** Returns whether the application exposes the endpoint by its name. A wildcard does not count. */
+    static boolean exposes(Environment environment, String endpoint) {
+        return Binder.get(environment)
+                .bind(EXPOSURE_PROPERTY, Bindable.listOf(String.class))
+                .orElseGet(List::of)
+                .contains(endpoint);
     }
 
     private static boolean usesZooKeeper(ConfigurableEnvironment environment) {

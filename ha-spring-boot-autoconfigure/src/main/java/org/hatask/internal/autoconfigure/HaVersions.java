@@ -43,7 +43,7 @@ final class HaVersions implements ApplicationListener<ApplicationEnvironmentPrep
                 SpringBootVersion.getVersion(),
                 adapterClass -> ClassUtils.isPresent(adapterClass, classLoader),
                 verify ? versionOf("org.springframework.cloud.client.ServiceInstance") : null,
-                BundledLibraries.isSpringCloudDeclared());
+                LibraryConfigurationFilter.isSpringCloudDeclared());
     }
 
     /** Runs before all other listeners of the environment. */

@@ -2,6 +2,8 @@ package org.hatask.internal.autoconfigure;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -13,57 +15,61 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationImportFilter;
 import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
 import org.springframework.boot.context.annotation.ImportCandidates;
-import org.springframework.boot.context.properties.bind.Bindable;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
-import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
 
 /**
- * Skips the auto-configurations of Spring Cloud and Resilience4j that HA Task does not need, unless the application uses the
- * library itself. The starter excludes a jar of each library, so that jar shows that the application has declared the library.
+ * Skips the auto-configurations of the starter's libraries that would change the application:
+ *
+ * <ul>
+ *   <li>Those of Spring Cloud, unless the application uses that library itself. They add interceptors for HTTP clients, health
+ *       indicators and a writable endpoint.
+ *   <li>A part of Resilience4j whose bean has the name of one of the application's components, such as {@code rateLimiterAspect}.
+ *       The startup would fail.
+ * </ul>
  */
-final class BundledLibraries implements AutoConfigurationImportFilter, BeanFactoryAware, EnvironmentAware {
+final class LibraryConfigurationFilter implements AutoConfigurationImportFilter, BeanFactoryAware, EnvironmentAware {
 
-    private static final ClassLoader LOADER = BundledLibraries.class.getClassLoader();
+    private static final ClassLoader LOADER = LibraryConfigurationFilter.class.getClassLoader();
     private static final List<String> AUTO_CONFIGURATIONS =
             ImportCandidates.load(AutoConfiguration.class, LOADER).getCandidates();
     private static final String CLOUD = "org.springframework.cloud.";
     private static final String CLOUD_STARTER = "META-INF/maven/org.springframework.cloud/spring-cloud-starter/pom.xml";
-    private static final Pattern BUNDLED_CLOUD_PACKAGES =
+    private static final Pattern ADDED_CLOUD_PACKAGES =
             Pattern.compile(Pattern.quote(CLOUD) + "(autoconfigure|client|commons|configuration|loadbalancer)\\.");
+    private static final Pattern RESILIENCE4J_PART =
+            Pattern.compile("resilience4j.*(Bulkhead|CircuitBreaker|RateLimiter|Retry|TimeLimiter|Timer)");
 
     private final boolean cloudDeclared = isSpringCloudDeclared();
-    private final boolean resilience4jDeclared = isResilience4jDeclared();
 
     /** Whether the application's beans or properties use Spring Cloud, even without a dependency of its own. */
     private boolean cloudUsed;
+
+    private Set<String> beanNames = Set.of();
 
     /** Returns whether the application depends on a starter or on a further module of Spring Cloud. */
     static boolean isSpringCloudDeclared() {
         return LOADER.getResource(CLOUD_STARTER) != null
                 || AUTO_CONFIGURATIONS.stream()
                         .filter(name -> name.startsWith(CLOUD))
-                        .anyMatch(name -> !BUNDLED_CLOUD_PACKAGES.matcher(name).lookingAt());
-    }
-
-    static boolean isResilience4jDeclared() {
-        return ClassUtils.isPresent("io.github.resilience4j.retry.Retry", LOADER);
+                        .anyMatch(name -> !ADDED_CLOUD_PACKAGES.matcher(name).lookingAt());
     }
 
     @Override
     public void setEnvironment(Environment environment) {
-        Binder binder = Binder.get(environment);
-        cloudUsed |= Stream.of("spring.cloud.discovery", "management.endpoint.refresh")
-                .anyMatch(prefix -> binder.bind(prefix, Bindable.mapOf(String.class, String.class))
-                        .isBound());
+        cloudUsed |= HaDefaults.hasProperties(environment, "spring.cloud.discovery")
+                || HaDefaults.hasProperties(environment, "management.endpoint.refresh")
+                || HaDefaults.exposes(environment, "refresh");
     }
 
     @Override
     public void setBeanFactory(BeanFactory beanFactory) {
-        cloudUsed |= beanFactory instanceof BeanDefinitionRegistry beans
-                && (usesAnnotation(beans, CLOUD + "context.config.annotation.RefreshScope")
-                        || usesAnnotation(beans, CLOUD + "client.loadbalancer.LoadBalanced"));
+        if (beanFactory instanceof BeanDefinitionRegistry beans) {
+            beanNames = Set.of(beans.getBeanDefinitionNames());
+            cloudUsed |= usesAnnotation(beans, CLOUD + "context.config.annotation.RefreshScope")
+                    || usesAnnotation(beans, CLOUD + "client.loadbalancer.LoadBalanced");
+        }
     }
 
     private static boolean usesAnnotation(BeanDefinitionRegistry beans, String annotation) {
@@ -79,12 +85,12 @@ final class BundledLibraries implements AutoConfigurationImportFilter, BeanFacto
         for (int i = 0; i < candidates.length; i++) {
             String candidate = candidates[i];
             // Spring Boot also passes the classes that an auto-configuration imports.
-            matches[i] = candidate == null || !AUTO_CONFIGURATIONS.contains(candidate) || isNeeded(candidate);
+            matches[i] = candidate == null || !AUTO_CONFIGURATIONS.contains(candidate) || isWanted(candidate);
         }
         return matches;
     }
 
-    private boolean isNeeded(String name) {
+    private boolean isWanted(String name) {
         if (name.equals(CLOUD + "configuration.CompatibilityVerifierAutoConfiguration")) {
             return cloudDeclared;
         }
@@ -93,6 +99,9 @@ final class BundledLibraries implements AutoConfigurationImportFilter, BeanFacto
                     || cloudUsed
                     || name.equals(CLOUD + "loadbalancer.config.LoadBalancerAutoConfiguration");
         }
-        return resilience4jDeclared || !name.startsWith("io.github.resilience4j.") || name.contains(".circuitbreaker.");
+        Matcher part = RESILIENCE4J_PART.matcher(name);
+        return !part.find()
+                || Stream.of("Aspect", "Registry")
+                        .noneMatch(suffix -> beanNames.contains(StringUtils.uncapitalize(part.group(1)) + suffix));
     }
 }

@@ -2,10 +2,10 @@ package org.hatask.internal.autoconfigure;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.hatask.Boot;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
-import org.hatask.Boot;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.cloud.autoconfigure.RefreshAutoConfiguration;

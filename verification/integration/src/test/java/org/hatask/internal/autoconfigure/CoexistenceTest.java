@@ -209,6 +209,12 @@ class CoexistenceTest {
         assertThat(access(new MockEnvironment(), "circuitbreakers")).isEqualTo("read-only");
         assertThat(access(
                         new MockEnvironment()
+                                .withProperty("resilience4j.circuitbreaker.instances.bank.sliding-window-size", "5"),
+                        "circuitbreakers"))
+                .as("when the application uses the library")
+                .isNull();
+        assertThat(access(
+                        new MockEnvironment()
                                 .withProperty("management.endpoint.circuitbreakers.access", "unrestricted"),
                         "circuitbreakers"))
                 .isEqualTo("unrestricted");

@@ -88,12 +88,17 @@ class UnchangedApplicationTest {
     private String send(int port, String path, String json) throws Exception {
         HttpResponse<String> response = http.send(
                 HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-                        .header("Authorization", "Basic " + Base64.getEncoder().encodeToString("user:secret".getBytes(UTF_8)))
+                        .header(
+                                "Authorization",
+                                "Basic " + Base64.getEncoder().encodeToString("user:secret".getBytes(UTF_8)))
                         .header("Content-Type", "application/json")
-                        .method(json.isEmpty() ? "GET" : "POST", HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
+                        .method(
+                                json.isEmpty() ? "GET" : "POST",
+                                HttpRequest.BodyPublishers.ofString(json.replace('\'', '"')))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
-        return path + " " + response.statusCode() + " " + response.headers().allValues("Content-Type") + " " + response.body();
+        return path + " " + response.statusCode() + " " + response.headers().allValues("Content-Type") + " "
+                + response.body();
     }
 
     private JavaProcess start(Path build, int port) throws IOException {
