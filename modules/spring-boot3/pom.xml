@@ -19,7 +19,7 @@
     </dependency>
 
     <!--
-      BouncyCastle and the cache starter would change the application. With the type "pom", Maven does not confuse this dependency
+      BouncyCastle and the caches would change the application. With the type "pom", Maven does not confuse this dependency
       with the application's own one, so the exclusions take nothing from the application. No BOM manages the version of this type.
     -->
     <dependency>
@@ -37,11 +37,22 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-cache</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>com.stoyanr</groupId>
+          <artifactId>evictor</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-spring-boot3</artifactId>
+      <exclusions>
+        <!-- If Spring Cloud's circuit breaker finds this jar, it runs the application's calls in a limited thread pool. -->
+        <exclusion>
+          <groupId>io.github.resilience4j</groupId>
+          <artifactId>resilience4j-bulkhead</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
 
     <!-- Used only if the application has them. -->

@@ -33,7 +33,7 @@
     </dependency>
 
     <!--
-      BouncyCastle and the cache starter would change the application. With the type "pom", Maven does not confuse this dependency
+      BouncyCastle and the caches would change the application. With the type "pom", Maven does not confuse this dependency
       with the application's own one, so the exclusions take nothing from the application. No BOM manages the version of this type.
     -->
     <dependency>
@@ -51,6 +51,10 @@
           <groupId>org.springframework.boot</groupId>
           <artifactId>spring-boot-starter-cache</artifactId>
         </exclusion>
+        <exclusion>
+          <groupId>com.stoyanr</groupId>
+          <artifactId>evictor</artifactId>
+        </exclusion>
       </exclusions>
     </dependency>
     <dependency>
@@ -58,6 +62,13 @@
       <groupId>io.github.resilience4j</groupId>
       <artifactId>resilience4j-spring-boot4</artifactId>
       <version>${resilience4j.version}</version>
+      <exclusions>
+        <!-- If Spring Cloud's circuit breaker finds this jar, it runs the application's calls in a limited thread pool. -->
+        <exclusion>
+          <groupId>io.github.resilience4j</groupId>
+          <artifactId>resilience4j-bulkhead</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
 
     <!-- Used only if the application has them. -->

@@ -35,6 +35,13 @@
       <groupId>org.hatask</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>
+      <exclusions>
+        <!-- Would replace the starter's dependencies of Curator. -->
+        <exclusion>
+          <groupId>org.apache.curator</groupId>
+          <artifactId>curator-test</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
   </dependencies>
 

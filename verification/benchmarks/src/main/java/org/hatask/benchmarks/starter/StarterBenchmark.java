@@ -50,7 +50,7 @@ public final class StarterBenchmark {
     /** Matches the start of the names of the libraries that the starter adds. */
     private static final Pattern STARTER_LIBRARIES =
             Pattern.compile("ha-(?!zookeeper|benchmarks)|jspecify|resilience4j|reactor-core|reactive-streams"
-                    + "|reactor-extra|evictor|spring-security-crypto|spring-cloud-(commons|context|loadbalancer)");
+                    + "|reactor-extra|spring-security-crypto|spring-cloud-(commons|context|loadbalancer)");
 
     private final Rounds rounds = new Rounds();
     private final List<String> javaOptions;
