@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param holder the worker and its node
  * @param tasks the task names that the worker may execute now, each with its conditions
- * @param leaveToOthers how long a due task whose last attempt ran on this node is reserved for other nodes, if any can
- *     execute the task
+ * @param leaveToOthers the usual {@link #reservation}: how long a due task whose last attempt ran on this node is reserved
+ *     for other nodes, if any can execute the task
  * @param atMost the maximum number of tasks, at least 1
  * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
  *     slot (the capacity to execute one task). The attempts are then excused, because their methods may never be called. A rerun is
