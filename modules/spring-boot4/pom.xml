@@ -32,15 +32,10 @@
       </exclusions>
     </dependency>
 
-    <!--
-      BouncyCastle and the caches would change the application. With the type "pom", Maven does not confuse this dependency
-      with the application's own one, so the exclusions take nothing from the application. No BOM manages the version of this type.
-    -->
+    <!-- BouncyCastle and the caches would change the application. The application's own dependency on this starter wins. -->
     <dependency>
       <groupId>org.springframework.cloud</groupId>
       <artifactId>spring-cloud-starter-loadbalancer</artifactId>
-      <version>5.1.0</version>
-      <type>pom</type>
       <exclusions>
         <!-- If this jar is present, the application has declared Spring Cloud itself; see LibraryConfigurationFilter. -->
         <exclusion>
