@@ -55,6 +55,11 @@ final class FailureStreak {
 
     /** Adds an outcome. An exception of a {@code MASTER} task ends the streak, because no other node can be compared. */
     synchronized void record(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+        if (forMaster && reason != null && mark(now) == null) {
+            // A former master gets no trials, so no success could end its streak.
+            length = 0;
+            reason = null;
+        }
         if (outcome instanceof Outcome.Succeeded || (forMaster && outcome instanceof Outcome.Failed)) {
             boolean wasOutage = trialAt != null && now - markedAt >= FIRST_PAUSE.toNanos();
             if (!wasOutage) {
@@ -125,7 +130,7 @@ final class FailureStreak {
         return Math.min(Math.round(FAILURES_TO_MARK * (1 + usualLength)), MOST_FAILURES_TO_MARK);
     }
 
-    /** Returns how the task keeps failing, or null. A mark that no attempt confirms expires, and the next failure restores it. */
+    /** Returns how the task keeps failing, or null. A mark that no attempt confirms expires. */
     synchronized @Nullable String mark(long now) {
         return reason != null && hasOutcomeWithin(longestPause.plus(longestPause), now) ? reason : null;
     }

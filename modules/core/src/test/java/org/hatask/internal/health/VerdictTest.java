@@ -178,6 +178,17 @@ class VerdictTest {
     }
 
     @Test
+    void aFormerMasterThatLeadsAgainNeedsFiveNewTimeouts() {
+        run(5, master, TIMED_OUT, SECOND);
+        assertThat(marksAfter(61, null).handOver()).isNull();
+
+        run(4, master, TIMED_OUT, SECOND);
+        assertThat(marksAfter(0, null).handOver()).isNull();
+        run(1, master, TIMED_OUT, SECOND);
+        assertThat(marksAfter(0, null).handOver()).isNotNull();
+    }
+
+    @Test
     void anUnfitNodeHandsOverAfterFiveSecondsAndRestsLongerEachTime() {
         for (int rest : List.of(10, 20, 40, 80, 160, 300, 300)) {
             marksAfter(0, "it is broken");
