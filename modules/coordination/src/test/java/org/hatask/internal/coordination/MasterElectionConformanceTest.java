@@ -597,6 +597,17 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
+    void aNodeThatWouldHandOverAtOnceIsNotPromoted() {
+        N n1 = startAsMaster("n1");
+        start("n2").preferOtherNodes("n2 is broken");
+        await().until(() ->
+                n1.state.view().members().stream().anyMatch(node -> node.marks().handOver() != null));
+
+        assertThat(refusal(n1, CommandKind.PROMOTE, "n2", null)).contains("n2 is broken");
+        assertThat(n1.isMaster()).isTrue();
+    }
+
+    @Test
     void ofTwoPromotionsAtOnceOneIsRefusedAndChangesNothing() {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");

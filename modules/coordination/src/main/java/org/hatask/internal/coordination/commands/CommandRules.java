@@ -72,6 +72,10 @@ record CommandRules(boolean operatorChoosesMaster) {
         if (node.state() == NodeState.DRAINING) {
             return Optional.of("Node " + node.id() + " is about to stop.");
         }
+        if (!operatorChoosesMaster && node.marks().handOver() != null) {
+            return Optional.of(
+                    "Node " + node.marks().handOver() + ". It would hand over again at once, so repair it first.");
+        }
         OperatorCommands.Appointment appointment = commands.appointment();
         boolean appointed = appointment != null && appointment.appoints(node);
         // Promoting the current master is allowed if that replaces the appointment, for example a demotion.
