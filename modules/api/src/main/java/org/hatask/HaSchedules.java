@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * the task.
  *
  * <p>All methods are thread-safe. They access the task store, may block, and throw {@link TaskStoreException} if the store does not
- * respond.
+ * respond. At startup, call them from an {@code ApplicationRunner}, because {@code @PostConstruct} is too early.
  *
  * <p>In an open transaction, {@link #put} and {@link #remove} take effect only when the transaction commits. Until then, no method of
  * this interface returns the change.

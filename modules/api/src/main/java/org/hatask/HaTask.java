@@ -138,12 +138,15 @@ public @interface HaTask {
      * Configures further attempts after the method has thrown an exception or timed out. By default there are none, unless a
      * stored task {@linkplain Retry loses its database connection}. A method with retries should be idempotent.
      *
+     * <p>A {@code @Retry} without {@code maxAttempts} means three attempts. The default value of this attribute only marks that the task
+     * declares no retry.
+     *
      * <pre>
-     * &#64;HaTask(retry = &#64;Retry(maxAttempts = 3, retryFor = IOException.class))
+     * &#64;HaTask(retry = &#64;Retry(retryFor = IOException.class))
      * public Rates fetchRates() throws IOException { ... }
      * </pre>
      */
-    Retry retry() default @Retry;
+    Retry retry() default @Retry(maxAttempts = Integer.MIN_VALUE);
 
     /**
      * Determines whether a durable task or a scheduled run starts again after its node is lost, or after a shutdown, a hand-over or a

@@ -18,8 +18,8 @@ import java.lang.annotation.Target;
  * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent.
  * {@link TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
  *
- * <p>A durable task or a scheduled run gets eight attempts after a lost database connection, if it declares no retry for that exception.
- * {@link #noRetryFor()} and {@link NodeLoss#FAIL} turn this default off.
+ * <p>A durable task or a scheduled run gets eight attempts after a lost database connection, unless its retry allows more for that
+ * exception. {@link #noRetryFor()} and {@link NodeLoss#FAIL} turn this minimum off.
  *
  * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
  * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
@@ -34,13 +34,13 @@ import java.lang.annotation.Target;
 public @interface Retry {
 
     /**
-     * Sets the maximum number of attempts, including the first one. Must be at least 1. For example, {@code maxAttempts = 3} allows
-     * two retries.
+     * Sets the maximum number of attempts, including the first one. Must be at least 1. The default allows two retries. A task
+     * that declares no {@link HaTask#retry()} has one attempt.
      *
      * <p>A durable task keeps the value that applied at its submission. All other attributes come from the node that executes the
      * attempt.
      */
-    int maxAttempts() default 1;
+    int maxAttempts() default 3;
 
     /**
      * Sets the pause before the second attempt, for example {@code delay = "2s"}. May contain <code>${...}</code> placeholders.

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>No node has a task with this name and signature.
  *   <li>The task has {@link OffRole#REJECT}, and the calling node does not have the role.
  *   <li>The call would block an event loop or cause a deadlock.
+ *   <li>A direct call would bypass the {@link Limit} of a scheduled task.
  *   <li>A durable task has expired or was {@linkplain TaskState#PARKED parked}.
  * </ul>
  *

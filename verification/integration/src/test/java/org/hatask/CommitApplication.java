@@ -4,6 +4,8 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.Table;
+import java.io.EOFException;
+import java.io.IOException;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -80,6 +82,18 @@ class CommitApplication {
         @HaTask(name = "twice", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "100ms"))
         @Transactional
         public void twice(String id) throws Exception {
+            BODIES.get(id).call();
+        }
+
+        @HaTask(name = "lenient", delivery = Delivery.DURABLE)
+        @Transactional(noRollbackFor = IOException.class, rollbackFor = EOFException.class)
+        public void lenient(String id) throws Exception {
+            BODIES.get(id).call();
+        }
+
+        @HaTask(name = "jakarta", delivery = Delivery.DURABLE)
+        @jakarta.transaction.Transactional(dontRollbackOn = EOFException.class)
+        public void jakarta(String id) throws Exception {
             BODIES.get(id).call();
         }
 

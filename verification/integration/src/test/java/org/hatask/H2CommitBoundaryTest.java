@@ -7,6 +7,8 @@ import static org.hatask.TaskState.FAILED;
 import static org.hatask.TaskState.SUCCEEDED;
 import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRES_NEW;
 
+import java.io.EOFException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -66,10 +68,17 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
                         throw new SnoozeException(Duration.ZERO);
                     }
                 }),
-                new Case("a checked exception", "twice", FAILED, "a a", () -> {
+                new Case("a checked exception", "twice", FAILED, "", writeAndThrow(new IOException())),
+                new Case("a checked exception, on the class", "onClass", FAILED, "", writeAndThrow(new IOException())),
+                new Case("a checked exception in a future", "future", FAILED, "", () -> {
                     write("a");
-                    throw new IOException();
+                    returned = CompletableFuture.failedFuture(new IOException());
                 }),
+                new Case("noRollbackFor", "lenient", FAILED, "a", writeAndThrow(new FileNotFoundException())),
+                new Case("a closer rollbackFor", "lenient", FAILED, "", writeAndThrow(new EOFException())),
+                new Case("an unrelated noRollbackFor", "lenient", FAILED, "", writeAndThrow(new Exception())),
+                new Case("Jakarta's annotation", "jakarta", FAILED, "", writeAndThrow(new IOException())),
+                new Case("dontRollbackOn", "jakarta", FAILED, "a", writeAndThrow(new EOFException())),
                 new Case("setRollbackOnly", "plain", SUCCEEDED, "", () -> {
                     write("a");
                     TransactionAspectSupport.currentTransactionStatus().setRollbackOnly();
@@ -147,6 +156,13 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
                     catchThrowable(() -> inNewTransaction(() -> page(nextPage())));
                     page(nextPage());
                 }));
+    }
+
+    private Body writeAndThrow(Exception failure) {
+        return () -> {
+            write("a");
+            throw failure;
+        };
     }
 
     @ParameterizedTest

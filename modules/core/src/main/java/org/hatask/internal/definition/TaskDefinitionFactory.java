@@ -55,6 +55,12 @@ import reactor.core.publisher.Mono;
  */
 public final class TaskDefinitionFactory {
 
+    /** The {@code maxAttempts} in the default value of {@link HaTask#retry()}. */
+    private static final int RETRY_NOT_DECLARED = Integer.MIN_VALUE;
+
+    /** The default value of {@link Retry#maxAttempts()}. */
+    private static final int DEFAULT_ATTEMPTS = 3;
+
     /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
     private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
 
@@ -635,7 +641,7 @@ public final class TaskDefinitionFactory {
             Retry declared = annotation.retry();
             TaskOverride.RetryOverride configured = or(override.retry(), TaskOverride.RetryOverride.NONE);
             RetrySettings retry = new RetrySettings(
-                    or(configured.maxAttempts(), declared.maxAttempts()),
+                    or(configured.maxAttempts(), maxAttempts(declared, configured)),
                     pause("retry.delay", configured.delay(), declared.delay()),
                     or(configured.multiplier(), declared.multiplier()),
                     pause("retry.max-delay", configured.maxDelay(), declared.maxDelay()),
@@ -650,6 +656,14 @@ public final class TaskDefinitionFactory {
                     retry.jitter() >= 0 && retry.jitter() < 1,
                     "at least 0 and less than 1");
             return retry;
+        }
+
+        /** A retry that only properties describe has the same number of attempts as an annotation without that number. */
+        private static int maxAttempts(Retry declared, TaskOverride.RetryOverride configured) {
+            if (declared.maxAttempts() != RETRY_NOT_DECLARED) {
+                return declared.maxAttempts();
+            }
+            return configured.equals(TaskOverride.RetryOverride.NONE) ? 1 : DEFAULT_ATTEMPTS;
         }
 
         private @Nullable Duration pause(String attribute, @Nullable Duration configured, String declared) {

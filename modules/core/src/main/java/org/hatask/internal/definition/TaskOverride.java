@@ -83,7 +83,8 @@ public record TaskOverride(
     /**
      * The configured attributes of {@link org.hatask.Retry}. A null component is not configured.
      *
-     * @param maxAttempts maximum number of attempts, including the first one. The annotation's default is 1
+     * @param maxAttempts maximum number of attempts, including the first one. The default is 3 if the task has a retry annotation or
+     *     another retry property, and otherwise 1
      * @param delay pause before the second attempt. The default is 100ms for direct calls, otherwise 1s
      * @param multiplier factor by which the pause grows after each attempt. The annotation's default is 2
      * @param maxDelay longest pause between two attempts. The default is 5s for direct calls, otherwise 10m

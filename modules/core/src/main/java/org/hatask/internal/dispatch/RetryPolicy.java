@@ -57,12 +57,10 @@ public final class RetryPolicy {
      * @param declared the {@code maxAttempts} of the task
      */
     public int allowedFailures(Outcome.Failed failed, int declared, boolean rerunsOnNodeLoss) {
-        if (declared > 1 && covers(failed)) {
-            return declared;
-        }
+        int allowed = covers(failed) ? declared : 1;
         return rerunsOnNodeLoss && !matches(settings.noRetryFor(), failed) && DatabaseOutages.caused(failed)
-                ? ATTEMPTS_IN_DATABASE_OUTAGE
-                : 1;
+                ? Math.max(allowed, ATTEMPTS_IN_DATABASE_OUTAGE)
+                : allowed;
     }
 
     /** Returns whether {@code retryFor} and {@code noRetryFor} allow a retry of this failure. */

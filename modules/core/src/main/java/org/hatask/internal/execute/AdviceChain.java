@@ -40,9 +40,6 @@ public final class AdviceChain {
     private static final String MODULITH_ADVICE =
             "org.springframework.modulith.events.support.CompletionRegisteringAdvisor";
 
-    private static final MethodInterceptor INSIDE_TRANSACTION =
-            call -> TransactionalCall.proceed(((ExecutingInvocation) call).guard.attempt(), call);
-
     /** The dispatch of a call. */
     public interface Dispatch {
 
@@ -120,10 +117,14 @@ public final class AdviceChain {
                     all.stream()
                             .filter(each -> !runsOnCallingNode(each))
                             .flatMap(each -> TransactionalCall.isTransactionAdvice(each)
-                                    ? Stream.of(each, INSIDE_TRANSACTION)
+                                    ? Stream.of(each, inside(each))
                                     : Stream.of(each))
                             .toList());
         });
+    }
+
+    private static MethodInterceptor inside(Object transactionAdvice) {
+        return call -> TransactionalCall.proceed(((ExecutingInvocation) call).guard.attempt(), transactionAdvice, call);
     }
 
     private static boolean runsOnCallingNode(Object interceptor) {

@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
@@ -21,45 +22,51 @@ final class TransactionalCall {
         return Supertypes.include(advice.getClass(), Set.of(ADVICE));
     }
 
-    /** Calls the method. If the task is stored and the method succeeds, the transaction also stores that success. */
-    static @Nullable Object proceed(RunningAttempt attempt, MethodInvocation invocation) throws Throwable {
+    /**
+     * Calls the method. The transaction of a durable task or a scheduled run rolls back if the attempt fails. If the attempt succeeds, a
+     * transaction on the data source of the task store also stores that success.
+     */
+    static @Nullable Object proceed(RunningAttempt attempt, Object advice, MethodInvocation invocation)
+            throws Throwable {
         Journal journal = attempt.journal();
         TaskDefinition task = attempt.details().task();
-        if (journal == null || task.isReactive() || task.isSuspending() || !journal.guardTransaction()) {
+        if (journal == null || task.isReactive() || task.isSuspending()) {
             return invocation.proceed();
         }
-        if (journal.committedSuccess() != null) {
+        boolean guarded = journal.guardTransaction();
+        if (guarded && journal.committedSuccess() != null) {
             throw new IllegalStateException("Task " + attempt.details()
                     + " has already committed its success, so advice cannot call its method again.");
         }
         Object returned;
         try {
             returned = invocation.proceed();
-        } catch (Exception e) {
+        } catch (Throwable e) {
             journal.onFailureInTransaction(e);
+            RollbackRule.apply(advice, invocation, e);
             throw e;
         }
         requireNotStopped(attempt);
-        Outcome.Succeeded success = task.async() && returned instanceof Future<?> future
-                ? successOf(future)
-                : new Outcome.Succeeded(returned);
-        if (success != null) {
+        Object result = returned;
+        if (task.async() && returned instanceof Future<?> future) {
+            if (!future.isDone() || future.isCancelled()) {
+                return returned;
+            }
+            try {
+                result = future.get();
+            } catch (ExecutionException e) {
+                RollbackRule.apply(advice, invocation, Objects.requireNonNullElse(e.getCause(), e));
+                return returned;
+            }
+        }
+        if (guarded) {
             Children children = attempt.children();
             if (children != null) {
                 children.seal();
             }
-            journal.succeedWithTransaction(success, () -> requireNotStopped(attempt));
+            journal.succeedWithTransaction(new Outcome.Succeeded(result), () -> requireNotStopped(attempt));
         }
         return returned;
-    }
-
-    /** Returns null if the future has failed or is not complete. */
-    private static Outcome.@Nullable Succeeded successOf(Future<?> future) throws InterruptedException {
-        try {
-            return future.isDone() ? new Outcome.Succeeded(future.get()) : null;
-        } catch (ExecutionException | CancellationException e) {
-            return null;
-        }
     }
 
     /** A method that returns after an interrupt may have left its work unfinished. */

@@ -149,6 +149,15 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Services services)
             throws Throwable {
+        if (task.scheduled() && !task.isDurable() && task.flow().limit() != null) {
+            throw new TaskRejectedException(
+                    "Task " + task
+                            + " was not started: it is scheduled and has a limit, which a direct call would bypass."
+                            + " Start an extra run with HaSchedules.runNow(\"" + task + "\", \"\", null), or set"
+                            + " delivery = DURABLE, so that each call waits for the limit.",
+                    task.name(),
+                    null);
+        }
         return task.isDurable()
                 ? call(task, invocation, services)
                 : advice.call(invocation, () -> call(task, invocation, services));

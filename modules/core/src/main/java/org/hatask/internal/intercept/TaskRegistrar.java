@@ -85,7 +85,10 @@ public final class TaskRegistrar {
     public TaskRegistry registry() {
         TaskRegistry collectedTasks = registry;
         if (collectedTasks == null) {
-            throw new IllegalStateException("The tasks are not collected yet: the application is still starting");
+            throw new IllegalStateException(
+                    "Tasks and schedules are not available yet, because the application is still"
+                            + " creating its beans. Do not use them in a constructor or in @PostConstruct. Use them in an"
+                            + " ApplicationRunner, or in an @EventListener for ApplicationReadyEvent.");
         }
         return collectedTasks;
     }

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -28,8 +29,11 @@ import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.convert.converter.Converter;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -150,6 +154,36 @@ class TaskDefinitionFactoryTest {
         assertThat(book.offRole()).isEqualTo(OffRole.REJECT);
         assertThat(book.retry().maxAttempts()).isEqualTo(5);
         assertThat(book.retry().delay()).isEqualTo(Duration.ofMillis(50));
+    }
+
+    static class Retries {
+
+        @HaTask(name = "none")
+        public void none() {}
+
+        @HaTask(name = "written", retry = @Retry(retryFor = IOException.class, delay = "1s"))
+        public void written() {}
+
+        @HaTask(name = "once", retry = @Retry(maxAttempts = 1))
+        public void once() {}
+    }
+
+    @ParameterizedTest
+    @CsvSource({"none, , , 1", "written, , , 3", "none, , PT1S, 3", "once, , PT1S, 1", "written, 1, , 1", "none, 5, , 5"
+    })
+    void aRetryWithoutANumberMeansThreeAttempts(String task, Integer maxAttempts, Duration delay, int expected) {
+        TaskOverride override = new Binder(new MapConfigurationPropertySource(Map.of(
+                        "task.retry.max-attempts", Objects.toString(maxAttempts, ""),
+                        "task.retry.delay", Objects.toString(delay, ""))))
+                .bindOrCreate("task", TaskOverride.class);
+        TaskDefinitionFactory factory = new TaskDefinitionFactory(
+                text -> text, Tasks.DEFAULTS, role -> role, Map.of(task, override), Balance.RANDOM, Map.of());
+
+        assertThat(byName(factory.definitions("retries", Retries.class))
+                        .get(task)
+                        .retry()
+                        .maxAttempts())
+                .isEqualTo(expected);
     }
 
     @HaTask(role = Role.MASTER)

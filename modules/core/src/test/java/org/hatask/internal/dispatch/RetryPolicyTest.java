@@ -43,12 +43,16 @@ class RetryPolicyTest {
     }
 
     @Test
-    void onlyADeclarationThatConcernsTheOutageReplacesTheDefault() {
+    void anOutageGetsTheLargerNumberOfAttemptsUnlessNoRetryForNamesIt() {
         Outcome.Failed failed = Outcome.Failed.of(new SQLTransientConnectionException());
         RetryPolicy excluding = RetryPolicy.forRuns(settings(List.of(), List.of(SQLException.class)));
         RetryPolicy unrelated = RetryPolicy.forRuns(settings(List.of(IOException.class), List.of()));
 
         assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 3, true))
+                .isEqualTo(8);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 20, true))
+                .isEqualTo(20);
+        assertThat(RetryPolicy.forRuns(DEFAULTS).allowedFailures(failed, 3, false))
                 .isEqualTo(3);
         assertThat(excluding.allowedFailures(failed, 3, true)).isOne();
         assertThat(unrelated.allowedFailures(failed, 3, true)).isEqualTo(8);

@@ -260,7 +260,8 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
             return "This node has no durable tasks, because it has no task store. " + TaskStoreCheck.REMEDY;
         }
         return hasTasks()
-                ? "Durable task processing on this node has not started yet or has already stopped."
+                ? "Durable task processing on this node has not started yet or has already stopped. At startup, use"
+                        + " tasks and schedules in an ApplicationRunner, and not in @PostConstruct."
                 : "This node has no durable tasks. Send the request to a node that has durable tasks.";
     }
 
