@@ -103,6 +103,12 @@
     </dependency>
     <dependency>
       <groupId>com.baomidou</groupId>
+      <artifactId>dynamic-datasource-spring</artifactId>
+      <version>4.3.1</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.baomidou</groupId>
       <artifactId>mybatis-plus-extension</artifactId>
       <version>3.5.12</version>
       <scope>test</scope>

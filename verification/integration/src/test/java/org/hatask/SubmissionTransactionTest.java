@@ -231,15 +231,14 @@ class SubmissionTransactionTest {
             }).only(Scene::canJoin),
 
             // Routing
-            notStored("routed to another database", s -> assertFails(() -> as("database", () -> s.commit(s::submit)), "nodes poll only"))
-                    .only(Scene::isRouted),
-            notStored("routed to another schema", s -> assertFails(() -> as("schema", () -> s.commit(s::submit)), "nodes poll only"))
-                    .only(Scene::isRouted),
-            notStored("routed away before the key is cleared", s -> assertFails(() -> as("database", () -> s.commit(() -> {
+            stored("routed to another database", s -> as("database", () -> s.commit(s::submit))).only(Scene::isRouted),
+            notStored("routed to another database, rollback", s -> as("database", () -> s.rollBack(s::submit))).only(Scene::isRouted),
+            stored("routed to another schema", s -> as("schema", () -> s.commit(s::submitJoined))).only(Scene::isRouted),
+            stored("routed away before the key is cleared", s -> as("database", () -> s.commit(() -> {
                 s.query();
                 TENANT.remove();
                 s.submit();
-            })), "nodes poll only")).only(Scene::isRouted),
+            }))).only(Scene::isRouted),
             stored("routed to another pool of the polled database", s -> as("same", () -> s.commit(s::submitJoined))).only(Scene::isRouted),
             stored("routing key, no transaction", s -> as("database", s::submit)).only(Scene::isRouted),
             stored("routing key, AFTER_COMMIT", s -> as("database", () -> s.commit(() -> s.on(AFTER_COMMIT, s::submit)))).only(Scene::isRouted),
@@ -438,7 +437,8 @@ class SubmissionTransactionTest {
         void submitJoined() {
             submit();
             assertThat(jdbc.queryForObject(
-                            "SELECT COUNT(*) FROM ha_task WHERE xmin = pg_current_xact_id()::xid", Integer.class))
+                            "SELECT COUNT(*) FROM submissions.ha_task WHERE xmin = pg_current_xact_id()::xid",
+                            Integer.class))
                     .isOne();
         }
 

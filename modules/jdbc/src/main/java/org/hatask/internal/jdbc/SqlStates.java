@@ -20,6 +20,9 @@ public final class SqlStates {
     /** The codes of MySQL and MariaDB for the connection limits of the server and of a user. */
     private static final Set<Integer> SERVER_FULL_CODES = Set.of(1040, 1203, 1226);
 
+    /** MariaDB reports a serialization failure with this vendor code and the unspecific SQL state HY000. */
+    private static final int ER_CHECKREAD = 1020;
+
     private static final String QUERY_CANCELED = "57014";
     private static final String LOCK_NOT_AVAILABLE = "55P03";
 
@@ -30,7 +33,7 @@ public final class SqlStates {
      * transaction can be retried.
      */
     public static boolean isRolledBack(SQLException e) {
-        return hasStatePrefix(e, "40");
+        return hasStatePrefix(e, "40") || e.getErrorCode() == ER_CHECKREAD;
     }
 
     /** Returns whether a schema, a table or a column is missing, or the user lacks the privilege for the access. */

@@ -15,9 +15,11 @@ import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.DedicatedConnection;
 import org.hatask.internal.jdbc.Schema;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.TableLocation;
 import org.hatask.internal.jdbc.fence.FenceMonitor.Waiter;
 import org.hatask.spi.FenceBlockedException;
 import org.hatask.spi.JdbcFence;
@@ -65,8 +67,14 @@ public final class TableFence implements JdbcFence, InitializingBean {
      */
     private final Set<String> namesWithRow = ConcurrentHashMap.newKeySet();
 
-    /** Detected on the first connection. Concurrent threads detect the same value. */
-    private volatile @Nullable SqlDialect dialect;
+    /** Found at startup, or else at the first pass. Concurrent threads find the same value. */
+    private volatile @Nullable FoundTable found;
+
+    /** Selects the script that an error message names. */
+    private volatile Database database = Database.OTHER;
+
+    /** @param dialect names the schema of the table */
+    private record FoundTable(TableLocation location, SqlDialect dialect) {}
 
     /**
      * Creates the fence for a node that may run standalone, which means with {@code ha.enabled=false}.
@@ -213,9 +221,11 @@ public final class TableFence implements JdbcFence, InitializingBean {
             // Starts the application's pool, because an in-memory database disappears with its last connection.
             dataSource.getConnection().close();
             pool.execute(CHECK_TIMEOUT, connection -> {
+                database = connection.database();
                 String probe = "SELECT name, epoch, passes {h2 , holder}{mysql , holder} FROM {table}";
-                schema.ensure(connection, List.of(dialectOf(connection.jdbc()).sql(probe)));
-                return true;
+                schema.ensure(
+                        connection, List.of(FenceLock.dialect(database, table).sql(probe)));
+                return findTable(connection);
             });
         } catch (SQLException e) {
             if (SqlStates.isSchemaError(e)) {
@@ -304,17 +314,29 @@ public final class TableFence implements JdbcFence, InitializingBean {
         }
     }
 
+    private FoundTable findTable(DedicatedConnection own) throws SQLException {
+        database = own.database();
+        TableLocation location = TableLocation.find(own, schema.prefix(), "fence");
+        FoundTable result = new FoundTable(location, FenceLock.dialect(database, location.prefix() + "fence"));
+        found = result;
+        return result;
+    }
+
     private SqlDialect dialectOf(Connection connection) throws SQLException {
-        SqlDialect detected = dialect;
-        if (detected == null) {
-            detected = FenceLock.dialect(Database.of(connection), table);
-            dialect = detected;
+        FoundTable known = found;
+        if (known == null) {
+            try (ConnectionQuota pool = new ConnectionQuota(source, 1, ConnectionQuota.BorrowPolicy.ON_DEMAND)) {
+                known = pool.execute(CHECK_TIMEOUT, this::findTable);
+            }
         }
-        return detected;
+        // Another database has its own fence table.
+        return known.location().isReachedBy(connection)
+                ? known.dialect()
+                : FenceLock.dialect(Database.of(connection), table);
     }
 
     private SchemaException tableProblem(SQLException error) {
-        return schema.problem(DATA_SOURCE_NAME, dialect == null ? Database.OTHER : dialect.database(), error);
+        return schema.problem(DATA_SOURCE_NAME, database, error);
     }
 
     private static String requireName(String name) {

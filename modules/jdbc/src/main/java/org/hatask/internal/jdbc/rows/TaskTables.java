@@ -40,18 +40,19 @@ public final class TaskTables {
     /**
      * Returns the dialect for the database of the connection.
      *
+     * @param prefix the start of the table names in the statements
      * @throws SchemaException if the store does not support the database or its version
      */
-    public static SqlDialect dialect(Connection connection, JdbcStoreSettings settings, StoreTime time)
+    public static SqlDialect dialect(Connection connection, JdbcStoreSettings settings, String prefix, StoreTime time)
             throws SQLException {
         Database database = requireSupported(connection, settings);
-        String table = settings.table();
+        String table = prefix + "task";
         EncryptedColumns encrypted = new EncryptedColumns(settings);
         return new SqlDialect(
                 database,
                 table,
                 Map.ofEntries(
-                        Map.entry("schedules", settings.prefix() + "schedule"),
+                        Map.entry("schedules", prefix + "schedule"),
                         Map.entry("indexPrefix", StringUtils.unqualify(settings.prefix())),
                         Map.entry("tasks", table),
                         Map.entry("history", table + "_history"),
@@ -59,13 +60,13 @@ public final class TaskTables {
                         Map.entry("keys", table + "_key"),
                         Map.entry("checkpoints", table + "_checkpoint"),
                         Map.entry("progress", table + "_progress"),
-                        Map.entry("workers", settings.prefix() + "worker"),
+                        Map.entry("workers", prefix + "worker"),
                         Map.entry("workerMayClaim", WORKER_MAY_CLAIM),
-                        Map.entry("control", settings.prefix() + "control"),
+                        Map.entry("control", prefix + "control"),
                         Map.entry("lanes", table + "_lane"),
                         Map.entry("signals", table + "_signal"),
                         Map.entry("rates", table + "_rate"),
-                        Map.entry("batches", settings.prefix() + "batch"),
+                        Map.entry("batches", prefix + "batch"),
                         Map.entry("activity", table + "_activity"),
                         Map.entry("primaryKey", "{mysql FORCE INDEX (PRIMARY)}"),
                         // JdbcStoreSettings allows only characters that need no escaping.

@@ -1,7 +1,6 @@
 package org.hatask.internal.jdbc.tasks;
 
 import java.sql.Connection;
-import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -11,21 +10,21 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.submit.TransactionScope;
-import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
+import org.hatask.internal.jdbc.TableLocation;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
@@ -41,12 +40,19 @@ final class ApplicationTransaction {
                     "org.hibernate.Session", "org.springframework.orm.jpa.EntityManagerHolder")
             .allMatch(name -> ClassUtils.isPresent(name, ApplicationTransaction.class.getClassLoader()));
 
+    /** The data sources that choose among several databases, for example one per tenant. */
+    private static final List<Class<?>> ROUTERS = Stream.of(
+                    "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
+                    "com.baomidou.dynamic.datasource.ds.AbstractRoutingDataSource")
+            .filter(name -> ClassUtils.isPresent(name, ApplicationTransaction.class.getClassLoader()))
+            .<Class<?>>map(name -> ClassUtils.resolveClassName(name, ApplicationTransaction.class.getClassLoader()))
+            .toList();
+
+    private static final Logger log = LoggerFactory.getLogger(ApplicationTransaction.class);
+
     private final DataSource dataSource;
     private final TaskStoreConnections connections;
-    private final JdbcStoreSettings settings;
-
-    /** The location of the table that the nodes poll for tasks. Changes if the application replaces its pool. */
-    private volatile @Nullable Location polledLocation;
+    private final AtomicBoolean warnedOfOtherTarget = new AtomicBoolean();
 
     /** See {@link Joinable#lockedTasks}. A transaction manager creates a holder for each transaction. */
     private final Map<ConnectionHolder, Set<String>> lockedTasks = Collections.synchronizedMap(new WeakHashMap<>());
@@ -54,10 +60,9 @@ final class ApplicationTransaction {
     /** See {@link Joinable#orderedTasks}. */
     private final Map<ConnectionHolder, List<String>> orderedTasks = Collections.synchronizedMap(new WeakHashMap<>());
 
-    ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections, JdbcStoreSettings settings) {
+    ApplicationTransaction(DataSource dataSource, TaskStoreConnections connections) {
         this.dataSource = withoutProxies(dataSource);
         this.connections = connections;
-        this.settings = settings;
     }
 
     /**
@@ -72,25 +77,31 @@ final class ApplicationTransaction {
         return target == null ? given : withoutProxies(target);
     }
 
-    /** Returns the open, writable transaction over the store's data source; null if the calling thread is in none. */
+    /** Returns the open, writable transaction that leads to the store's tables; null if the calling thread is in none. */
     @Nullable
     Joinable current() {
-        for (Map.Entry<Object, Object> bound :
-                TransactionSynchronizationManager.getResourceMap().entrySet()) {
-            if (bound.getKey() instanceof DataSource boundDataSource
-                    && bound.getValue() instanceof ConnectionHolder holder
-                    && usesStoreDataSource(boundDataSource, holder)
-                    && belongsToTransaction(boundDataSource, holder)
-                    && TransactionScope.isWritable(boundDataSource)) {
-                return new Joinable(boundDataSource, holder);
+        return candidates().stream().filter(Joinable::reachesStore).findFirst().orElse(null);
+    }
+
+    /** Returns the open, writable transaction on the store's data source, followed by those on routers. Uses no connection. */
+    List<Joinable> candidates() {
+        List<Joinable> found = new ArrayList<>();
+        TransactionSynchronizationManager.getResourceMap().forEach((key, value) -> {
+            if (key instanceof DataSource bound && value instanceof ConnectionHolder holder) {
+                boolean own = usesStoreDataSource(bound, holder);
+                if ((own || isRouter(bound))
+                        && belongsToTransaction(bound, holder)
+                        && TransactionScope.isWritable(bound)) {
+                    found.add(own ? 0 : found.size(), new Joinable(bound, holder));
+                }
             }
-        }
-        return null;
+        });
+        return found;
     }
 
     /** Returns whether every writing transaction on the data source can be joined. */
     boolean alwaysJoins(DataSource other) {
-        return withoutProxies(other) == dataSource && !isRouted();
+        return withoutProxies(other) == dataSource && !isRouter(dataSource);
     }
 
     private boolean usesStoreDataSource(DataSource boundDataSource, ConnectionHolder holder) {
@@ -171,98 +182,85 @@ final class ApplicationTransaction {
             }
         }
 
-        /** Returns false if a routing data source has sent this transaction to another database. */
-        boolean reachesStore(SqlSession session) throws SQLException {
-            return !isRouted() || isPolled(locate(session));
+        /**
+         * Returns whether the transaction can write to the tables that the nodes poll. Checks the connection and not a routing key, because
+         * the key may have changed since the transaction got its connection.
+         */
+        boolean reachesStore() {
+            try {
+                if (leadsTo(connections.location())) {
+                    return true;
+                }
+                if (!usesStoreDataSource(boundDataSource, holder)) {
+                    return false;
+                }
+                if (leadsTo(connections.currentLocation())) {
+                    return true;
+                }
+            } catch (SQLException | RuntimeException e) {
+                throw preventCommit(e);
+            }
+            if (!warnedOfOtherTarget.getAndSet(true)) {
+                log.warn(
+                        "A transaction on the data source {} uses another database or user than the task store in {}. Its"
+                                + " submissions and successes are stored after its commit, so a crash in between loses or"
+                                + " repeats a task. To accept this, name the main target in ha.task-store.data-source",
+                        connections.settings().dataSourceName(),
+                        connections.location().url());
+            }
+            return false;
+        }
+
+        private boolean leadsTo(TableLocation tables) throws SQLException {
+            Connection connection = connection();
+            // A router's other users may have no privileges. The user of a plain pool changes when credentials rotate.
+            return tables.isReachedBy(connection)
+                    && (!isRouter(boundDataSource)
+                            || Objects.equals(
+                                    tables.user(), connection.getMetaData().getUserName()));
+        }
+
+        Connection connection() throws SQLException {
+            Connection connection = holder.getConnection();
+            if (connection.isClosed()) {
+                throw new SQLException("The connection of the application's transaction is closed", "08003");
+            }
+            return connection;
         }
 
         ConnectionHolder holder() {
             return holder;
         }
 
-        /**
-         * Runs the work in the transaction. {@code task} is the task name for error messages. After a failure the
-         * transaction cannot commit, even if the exception is caught.
-         */
-        <T> T write(String task, SqlCallback<SqlSession, T> work) {
+        /** Runs the work in the transaction. After a failure the transaction cannot commit, even if the exception is caught. */
+        <T> T write(SqlCallback<SqlSession, T> work) {
             holder.requested();
             try {
-                SqlSession session = connections.session(holder.getConnection());
-                if (isRouted()) {
-                    requirePolledTable(task, session);
-                }
-                T result = work.run(session);
+                T result = work.run(connections.session(connection()));
                 TransactionScope.recordWrite(boundDataSource);
                 return result;
             } catch (SQLException | RuntimeException e) {
-                RuntimeException failure =
-                        e instanceof SQLException sql ? connections.translate(sql) : (RuntimeException) e;
-                TransactionScope.preventCommit(failure);
-                throw failure;
+                throw preventCommit(e);
             } finally {
                 holder.released();
             }
         }
-    }
 
-    /** Returns whether the data source chooses among several databases, for example one per tenant. */
-    private boolean isRouted() {
-        try {
-            return dataSource.isWrapperFor(AbstractRoutingDataSource.class);
-        } catch (SQLException e) {
-            return false; // Some data sources do not implement the method. A router does.
+        private RuntimeException preventCommit(Exception e) {
+            RuntimeException failure =
+                    e instanceof SQLException sql ? connections.translateForApplication(sql) : (RuntimeException) e;
+            TransactionScope.preventCommit(failure);
+            return failure;
         }
     }
 
-    /**
-     * Throws unless the connection leads to the table that the nodes poll. Checks the connection and not the routing
-     * key, because the key may have changed since the transaction got its connection.
-     */
-    private void requirePolledTable(String task, SqlSession session) throws SQLException {
-        Location actual = locate(session);
-        if (!isPolled(actual)) {
-            throw new TaskStoreException(
-                    "Rejected the submission of task " + task + ": the routing data source " + settings.dataSourceName()
-                            + " sends this transaction to " + actual + ", but the nodes poll only " + polledLocation
-                            + ", so the task would never run. Submit it outside of this transaction, or set"
-                            + " ha.task-store.data-source to a data source that does not route; the task is then stored"
-                            + " after the commit.",
-                    null);
-        }
-    }
-
-    private boolean isPolled(Location location) {
-        if (!location.equals(polledLocation)) {
-            polledLocation = connections.runAutoCommit(this::locate);
-        }
-        return location.equals(polledLocation);
-    }
-
-    private Location locate(SqlSession session) throws SQLException {
-        Connection connection = session.connection();
-        DatabaseMetaData metaData = connection.getMetaData();
-        // Parameters and credentials do not identify a database, and must not appear in a message.
-        String url =
-                Objects.toString(metaData.getURL()).replaceFirst("[?;].*", "").replaceFirst("//.*@", "//");
-        if (session.database() != Database.POSTGRESQL) {
-            return new Location(
-                    url, connection.getCatalog(), settings.table().contains(".") ? null : connection.getSchema());
-        }
-        // Different search paths can lead to the same table.
-        List<String> schemas = session.query(
-                "SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass(:table)",
-                Map.of("table", settings.table()),
-                row -> row.getString(1));
-        return new Location(url, connection.getCatalog(), schemas.isEmpty() ? null : schemas.get(0));
-    }
-
-    /** Identifies the task table that a connection writes to. */
-    private record Location(
-            String url, @Nullable String catalog, @Nullable String schema) {
-
-        @Override
-        public String toString() {
-            return url + " (database " + catalog + (schema == null ? "" : ", schema " + schema) + ")";
-        }
+    private static boolean isRouter(DataSource candidate) {
+        return ROUTERS.stream().anyMatch(router -> {
+            try {
+                return candidate.isWrapperFor(router);
+            } catch (SQLException | RuntimeException e) {
+                return false; // Some data sources do not implement the method. A router always finds its own class.
+            }
+        });
     }
 }

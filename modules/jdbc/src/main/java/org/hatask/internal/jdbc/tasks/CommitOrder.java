@@ -41,7 +41,7 @@ final class CommitOrder {
         List<String> ids = transaction.orderedTasks();
         if (ids.isEmpty()) {
             Lane.Id lane = LaneSignals.laneOf(ordered.get(0), encrypted);
-            transaction.beforeCommit(() -> transaction.write(lane.task(), session -> setPositions(session, lane, ids)));
+            transaction.beforeCommit(() -> transaction.write(session -> setPositions(session, lane, ids)));
         }
         ordered.forEach(task -> ids.add(task.id()));
     }

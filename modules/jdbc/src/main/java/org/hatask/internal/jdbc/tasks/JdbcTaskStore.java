@@ -160,7 +160,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
         workers = new WorkerTable(connections, pools.leases());
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
-        transaction = new ApplicationTransaction(dataSource, connections, settings);
+        transaction = new ApplicationTransaction(dataSource, connections);
         // The clock uses the connections of the worker. A transaction that submits reads the clock,
         // and all connections for requests may be waiting for a lock of that transaction.
         clock = forWorker ? new DatabaseClock(this::databaseMillis, System::nanoTime) : reserved.clock;
@@ -265,8 +265,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         if (joinable != null) {
             // The snapshot of the application's transaction may be too old to contain the task that owns a key, so the
             // insertion can also search on another connection.
-            List<TaskRecord> stored = joinable.write(
-                    tasks.get(0).task(), new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
+            List<TaskRecord> stored =
+                    joinable.write(new TaskInsertion(tasks, connections.encryptedColumns(), this::find)::write);
             CommitOrder.register(joinable, tasks, connections.encryptedColumns());
             return stored;
         }
@@ -284,8 +284,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         requireStorable(task);
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            TaskRecord stored =
-                    joinable.write(task.task(), new TaskReplacement(task, connections, joinable.lockedTasks())::write);
+            TaskRecord stored = joinable.write(new TaskReplacement(task, connections, joinable.lockedTasks())::write);
             CommitOrder.register(joinable, List.of(task), connections.encryptedColumns());
             return stored;
         }

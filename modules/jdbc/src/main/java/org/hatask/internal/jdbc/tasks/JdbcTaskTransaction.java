@@ -13,10 +13,8 @@ import org.hatask.internal.durable.submit.TransactionScope;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
-import org.hatask.internal.jdbc.SqlStates;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.dao.CannotAcquireLockException;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
@@ -70,7 +68,7 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
     @Override
     public void beforeCommit(Runnable writes) {
         transaction.beforeCommit(() -> {
-            if (run(transaction::reachesStore)) {
+            if (transaction.reachesStore()) {
                 writes.run();
             }
         });
@@ -152,13 +150,9 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
 
     private <T> T run(SqlCallback<SqlSession, T> work) {
         try {
-            return work.run(journal.connections().session(transaction.holder().getConnection()));
+            return work.run(journal.connections().session(transaction.connection()));
         } catch (SQLException e) {
-            // A conflict between the application's transactions can appear at any statement, and its retry rules expect
-            // Spring's type.
-            throw SqlStates.isRolledBack(e)
-                    ? new CannotAcquireLockException(String.valueOf(e.getMessage()), e)
-                    : journal.connections().translate(e);
+            throw journal.connections().translateForApplication(e);
         }
     }
 }

@@ -209,7 +209,9 @@ record JournalTables(TaskStoreConnections connections, ApplicationTransaction ap
 
     @Override
     public @Nullable TaskTransaction currentTransaction() {
-        ApplicationTransaction.Joinable joinable = application.current();
+        // A lazy router chooses its database later, so the target is checked at the commit.
+        ApplicationTransaction.Joinable joinable =
+                application.candidates().stream().findFirst().orElse(null);
         return joinable == null || !TransactionSynchronizationManager.isSynchronizationActive()
                 ? null
                 : new JdbcTaskTransaction(joinable, this);

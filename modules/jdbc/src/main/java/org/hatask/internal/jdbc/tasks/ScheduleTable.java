@@ -95,7 +95,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
         };
         ApplicationTransaction.Joinable joinable = transaction.current();
         if (joinable != null) {
-            joinable.write(schedule.key().task(), insert);
+            joinable.write(insert);
         } else {
             connections.runInTransaction(insert);
         }

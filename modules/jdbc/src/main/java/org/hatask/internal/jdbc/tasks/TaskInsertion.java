@@ -161,9 +161,17 @@ final class TaskInsertion {
                 return owners;
             }
             if (attempt == MAX_ATTEMPTS) {
+                if (ids.size() < firstByKey.size()) {
+                    throw keyOutsideSnapshot();
+                }
                 throw unreadableOwner(earlierOwnerIds, session);
             }
         }
+    }
+
+    /** Returns the error for a key that can be neither inserted nor read, as in H2. PostgreSQL reports this conflict itself. */
+    static SQLException keyOutsideSnapshot() {
+        return new SQLException("A concurrent transaction has submitted the same idempotency key", "40001");
     }
 
     static TaskStoreException unreadableOwner(List<String> ids, SqlSession session) {

@@ -75,6 +75,9 @@ record TaskReplacement(
                 return insert(session, next);
             }
             if (attempt == TaskInsertion.MAX_ATTEMPTS) {
+                if (ids.isEmpty()) {
+                    throw TaskInsertion.keyOutsideSnapshot();
+                }
                 throw TaskInsertion.unreadableOwner(ids, session);
             }
         }
@@ -148,7 +151,7 @@ record TaskReplacement(
             return waits(owner) ? lock(application, SHARE_OWNER_IN_MYSQL, id) : owner;
         } catch (SQLException e) {
             // The store would repeat its own transaction after this error, although the application's has failed.
-            throw connections.translate(e);
+            throw connections.translateForApplication(e);
         }
     }
 

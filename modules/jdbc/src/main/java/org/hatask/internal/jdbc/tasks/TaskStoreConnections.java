@@ -21,6 +21,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlDialect;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
+import org.hatask.internal.jdbc.TableLocation;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
@@ -30,6 +31,7 @@ import org.hatask.internal.jdbc.rows.TaskTables;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.dao.CannotAcquireLockException;
 
 /**
  * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The
@@ -54,8 +56,8 @@ final class TaskStoreConnections implements AutoCloseable {
     private final EncryptedColumns encryptedColumns;
 
     /**
-     * The SQL dialect, created for the first connection. Created again when the {@link StoreTime} changes, because the
-     * dialect's SQL for the current time depends on that value.
+     * The SQL dialect, created for the first connection. Created again when the {@link StoreTime} or the
+     * schema of the tables changes, because the SQL contains both.
      */
     private volatile @Nullable CachedDialect dialect;
 
@@ -64,6 +66,9 @@ final class TaskStoreConnections implements AutoCloseable {
      * the tables again. Shared by all pools of a store.
      */
     private final AtomicBoolean tablesChecked;
+
+    /** Null until the tables are first checked. Changes only with the database. Shared by all pools of a store. */
+    private final AtomicReference<@Nullable TableLocation> location;
 
     /** The tables are checked again on another server. */
     private volatile @Nullable String lastServer;
@@ -84,7 +89,7 @@ final class TaskStoreConnections implements AutoCloseable {
         }
     }
 
-    private record CachedDialect(StoreTime time, SqlDialect dialect) {}
+    private record CachedDialect(StoreTime time, String prefix, SqlDialect dialect) {}
 
     private enum ExecutionMode {
         /** One statement in auto-commit mode, at the connection's own isolation level. */
@@ -101,6 +106,7 @@ final class TaskStoreConnections implements AutoCloseable {
         this.settings = settings;
         time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time;
         tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked;
+        location = first == null ? new AtomicReference<>() : first.location;
         encryptedColumns = first == null ? new EncryptedColumns(settings) : first.encryptedColumns;
         errors = new SqlErrors(settings);
         defaultTimeouts = StatementTimeouts.of(settings.statementTimeout(), Duration.ofSeconds(5));
@@ -192,18 +198,10 @@ final class TaskStoreConnections implements AutoCloseable {
             tablesChecked.set(false);
         }
         lastServer = connection.server();
-        SqlDialect sqlDialect = dialectFor(connection.jdbc());
         if (!tablesChecked.get()) {
-            Schema schema = settings.schema();
-            List<String> probes = new ArrayList<>(List.of(sqlDialect.sql("SELECT {columns} FROM {tasks}")));
-            schema.tables(connection.database()).forEach(table -> probes.add("SELECT 1 FROM " + table));
-            schema.ensure(connection, probes);
-            SqlSession checks = new SqlSession(connection.jdbc(), sqlDialect, timeouts.statementSeconds(), false);
-            DatabaseChecks.requireUnicode(checks, settings);
-            DatabaseChecks.requireCounterAhead(connection, checks);
-            encryptedColumns.refreshHashSecret(checks);
-            tablesChecked.set(true);
+            prepareTables(connection, timeouts);
         }
+        SqlDialect sqlDialect = dialectFor(connection.jdbc(), location().prefix());
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from
         // the application's pool, so such a connection caches no plans.
         boolean cachePlans = !connection.isBorrowed();
@@ -216,14 +214,45 @@ final class TaskStoreConnections implements AutoCloseable {
         return autoCommit ? work.run(session) : connection.inTransaction(ignored -> work.run(session));
     }
 
-    private SqlDialect dialectFor(Connection connection) throws SQLException {
+    private void prepareTables(DedicatedConnection connection, StatementTimeouts timeouts) throws SQLException {
+        Schema schema = settings.schema();
+        SqlDialect configured = dialectFor(connection.jdbc(), settings.prefix());
+        List<String> probes = new ArrayList<>(List.of(configured.sql("SELECT {columns} FROM {tasks}")));
+        schema.tables(connection.database()).forEach(table -> probes.add("SELECT 1 FROM " + table));
+        schema.ensure(connection, probes);
+        TableLocation found = location.get();
+        // A borrowed connection may still have the schema of a tenant, so the first result is kept.
+        if (found == null || !found.isReachedBy(connection.jdbc())) {
+            found = TableLocation.find(connection, settings.prefix(), "task");
+            location.set(found);
+        }
+        SqlSession checks = new SqlSession(
+                connection.jdbc(), dialectFor(connection.jdbc(), found.prefix()), timeouts.statementSeconds(), false);
+        DatabaseChecks.requireUnicode(checks, settings);
+        DatabaseChecks.requireCounterAhead(connection, checks);
+        encryptedColumns.refreshHashSecret(checks);
+        tablesChecked.set(true);
+    }
+
+    private SqlDialect dialectFor(Connection connection, String prefix) throws SQLException {
         CachedDialect cached = dialect;
         StoreTime current = time();
-        if (cached == null || !cached.time().equals(current)) {
-            cached = new CachedDialect(current, TaskTables.dialect(connection, settings, current));
+        if (cached == null || !cached.time().equals(current) || !cached.prefix().equals(prefix)) {
+            cached = new CachedDialect(current, prefix, TaskTables.dialect(connection, settings, prefix, current));
             dialect = cached;
         }
         return cached.dialect();
+    }
+
+    /** Returns where the last check has found the tables. */
+    TableLocation location() {
+        TableLocation found = location.get();
+        return found != null ? found : currentLocation();
+    }
+
+    /** Takes a connection first, and so detects that the application has replaced its pool. */
+    TableLocation currentLocation() {
+        return runAutoCommit(session -> Objects.requireNonNull(location.get()));
     }
 
     /** Checks the tables unless they are already checked, and creates missing tables if the settings allow. */
@@ -254,14 +283,22 @@ final class TaskStoreConnections implements AutoCloseable {
 
     /** Returns a session on a connection of the application. */
     SqlSession session(Connection connection) throws SQLException {
-        if (connection.isClosed()) {
-            throw new SQLException("The connection of the application's transaction is closed", "08003");
-        }
         checkTables();
-        return new SqlSession(connection, dialectFor(connection), defaultTimeouts.statementSeconds(), false);
+        return new SqlSession(
+                connection, dialectFor(connection, location().prefix()), defaultTimeouts.statementSeconds(), false);
     }
 
-    TaskStoreException translate(SQLException e) {
+    /**
+     * Translates an error in a transaction of the application. A conflict between such transactions can appear at any statement, and the
+     * retry rules of the application expect Spring's type.
+     */
+    RuntimeException translateForApplication(SQLException e) {
+        return SqlStates.isRolledBack(e)
+                ? new CannotAcquireLockException(String.valueOf(e.getMessage()), e)
+                : translate(e);
+    }
+
+    private TaskStoreException translate(SQLException e) {
         if (SqlStates.isSchemaError(e)) {
             tablesChecked.set(false);
         }

@@ -23,6 +23,7 @@ import org.awaitility.Awaitility;
 import org.hatask.StaleEpochException;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.Schema;
+import org.hatask.internal.jdbc.TenantSchema;
 import org.hatask.spi.SchemaException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -103,6 +104,15 @@ abstract class FenceConformanceTest {
                 .withMessageContaining("epoch 5");
         assertThat(entries()).containsExactly(5L);
         assertThat(storedEpoch()).isEqualTo(5);
+    }
+
+    @Test
+    void aTransactionInTheSchemaOfATenantPassesTheSameFence() {
+        try (TenantSchema tenant = TenantSchema.withCopyOf("ha_fence", dataSource, database())) {
+            tenant.commit(transaction, () -> fence.pass("desk", 5));
+        }
+
+        assertThatExceptionOfType(StaleEpochException.class).isThrownBy(() -> write(fence, 4));
     }
 
     @Test

@@ -52,6 +52,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.worker.EngineInternals;
 import org.hatask.internal.jdbc.Database;
+import org.hatask.internal.jdbc.TenantSchema;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.spi.SchemaException;
@@ -65,6 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
@@ -453,6 +455,43 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         });
         assertThat(jdbc.queryForList("SELECT * FROM application")).hasSize(2);
         assertThat(pending(newest)).hasSize(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKeyThatWasTakenAfterTheSnapshotIsFoundOrIsAConflictOfSpring(boolean replaces) {
+        TaskRecord first = task("mail").key("k").build(newest);
+        Runnable duplicate = () -> transaction.executeWithoutResult(status -> {
+            jdbc.queryForList("SELECT * FROM ha_task_key");
+            inOtherThread(() -> submit(first));
+            TaskRecord stored = replaces
+                    ? replaceWaiting("k", "2")
+                    : submit(task("mail").key("k").build(newest));
+            assertThat(stored.id()).isEqualTo(first.id());
+        });
+        transaction.setIsolationLevel(Connection.TRANSACTION_REPEATABLE_READ);
+
+        Throwable failure = catchThrowable(duplicate::run);
+
+        // MySQL's locking reads ignore the snapshot.
+        if (failure != null || database() != Database.MYSQL) {
+            assertThat(failure).isInstanceOf(ConcurrencyFailureException.class);
+        }
+        assertThat(pending(newest)).extracting(TaskRecord::id).containsExactly(first.id());
+    }
+
+    @Test
+    void aTransactionInTheSchemaOfATenantSubmitsToThePolledTables() {
+        try (TenantSchema tenant = TenantSchema.withCopyOf("ha_task", pool, database())) {
+            tenant.commit(transaction, () -> {
+                submit(task("mail").build(newest));
+                submit(task("mail").key("k").build(newest).withFlow(new TaskFlow("key", 0, true, null)));
+                replaceWaiting("other", "1");
+                assertThat(inOtherThread(() -> pending(newest))).isEmpty();
+            });
+        }
+
+        assertThat(pending(newest)).hasSize(3);
     }
 
     @Test

@@ -34,7 +34,8 @@ class SqlTest {
     })
     void databasesThatCanDoIt(String product, String version, int major, int minor, Database database)
             throws Exception {
-        assertThat(TaskTables.dialect(connection(product, version, major, minor), SETTINGS, StoreTime.OF_DATABASE)
+        assertThat(TaskTables.dialect(
+                                connection(product, version, major, minor), SETTINGS, "ha_", StoreTime.OF_DATABASE)
                         .database())
                 .isEqualTo(database);
     }
@@ -51,8 +52,8 @@ class SqlTest {
     })
     void databasesThatCannotAreNamed(String product, String version, int major, int minor) {
         assertThatExceptionOfType(SchemaException.class)
-                .isThrownBy(() ->
-                        TaskTables.dialect(connection(product, version, major, minor), SETTINGS, StoreTime.OF_DATABASE))
+                .isThrownBy(() -> TaskTables.dialect(
+                        connection(product, version, major, minor), SETTINGS, "ha_", StoreTime.OF_DATABASE))
                 .withMessageContaining("ledger")
                 .withMessageContaining(product + " " + version)
                 .withMessageContaining("PostgreSQL 12");
