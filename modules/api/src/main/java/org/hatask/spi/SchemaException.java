@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Signals that tables of HA Task are missing, inaccessible or of another version, that the database is not supported, or that a
- * statement was rejected. This is no outage. Nothing was written, and the call may be repeated when the cause is corrected.
+ * statement was rejected. Unlike a {@link StoreUnavailableException}, this is no outage. Nothing was written, and the call may be
+ * repeated when the cause is corrected.
  */
 public class SchemaException extends TaskStoreException {
 

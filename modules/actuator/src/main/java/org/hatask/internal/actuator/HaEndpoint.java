@@ -72,7 +72,7 @@ public class HaEndpoint {
      * matches}, {@code activity}, {@code schedules}, {@code batches} and {@code limits} are not part of the full report, because they query
      * the store. The optional parameters apply only to these sections; see {@link FilterParameters}.
      *
-     * @param path the section, which a subject may follow for a {@link #detail}. {@link CommandParameterCheck} explains the array
+     * @param path the section, or a section and the subject of a {@link #detail}. {@link CommandParameterCheck} says why it is an array
      * @param id selects one durable task
      * @param action the command whose tasks the section {@code matches} counts
      * @param after the value {@code next} of the previous page
