@@ -1,9 +1,11 @@
 package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.Currency;
 import java.util.concurrent.CompletableFuture;
 import javax.sql.DataSource;
 import org.hatask.support.EachGeneration;
@@ -14,6 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.util.TestPropertyValues;
@@ -62,6 +65,7 @@ class RefreshScopeTest {
         private final String currency;
 
         Prices(String currency) {
+            Currency.getInstance(currency);
             this.currency = currency;
         }
 
@@ -87,6 +91,9 @@ class RefreshScopeTest {
         public void audit() {
             throw new IllegalStateException("the prices are locked");
         }
+
+        @HaTask(name = "report", delivery = Delivery.DURABLE)
+        public void report() {}
 
         @HaTask
         @Async
@@ -132,6 +139,20 @@ class RefreshScopeTest {
     @Test
     void theSuccessOfADurableTaskCommitsWithItsTransaction() {
         assertThat(finalStateOf("post")).isEqualTo(TaskState.SUCCEEDED);
+    }
+
+    @Test
+    void aTaskIsNotStoredUncheckedWhileItsBeanCannotBeCreated() {
+        HaTestNode node = cluster.node("n1");
+        var context = (ConfigurableApplicationContext) node.context();
+        TestPropertyValues.of("currency=unknown").applyTo(context);
+        refresh();
+        try {
+            assertThatThrownBy(() -> node.bean(HaTasks.class).submit("report"))
+                    .isInstanceOf(BeanCreationException.class);
+        } finally {
+            TestPropertyValues.of("currency=EUR").applyTo(context);
+        }
     }
 
     @Test

@@ -12,8 +12,6 @@ import org.hatask.internal.codec.Supertypes;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
@@ -27,8 +25,6 @@ import reactor.core.publisher.Mono;
  * Rules about the result therefore run only with the task. Thread-safe.
  */
 public final class SubmissionCheck {
-
-    private static final Logger log = LoggerFactory.getLogger(SubmissionCheck.class);
 
     /** Stores the task, and returns the value for the caller. */
     interface Submission {
@@ -121,20 +117,15 @@ public final class SubmissionCheck {
     }
 
     /**
-     * Returns the proxies of the task's bean from the outside in, followed by their target. Returns an empty list if the
-     * target is not available. The proxy of a cold standby has no target, so the list ends with that proxy.
+     * Returns the proxies of the task's bean from the outside in, followed by their target. Throws if a scope cannot
+     * create the target. The proxy of a cold standby has no target, so the list ends with that proxy.
      */
-    private List<Object> layers(TaskDefinition task) {
+    private List<Object> layers(TaskDefinition task) throws Exception {
         List<Object> layers = new ArrayList<>();
         Object layer = beans.getBean(task.beanName());
         while (layer != null) {
             layers.add(layer);
-            try {
-                layer = layer instanceof Advised proxy ? proxy.getTargetSource().getTarget() : null;
-            } catch (Exception e) {
-                log.debug("The bean of task {} is not available, so only the execution checks the call", task, e);
-                return List.of();
-            }
+            layer = layer instanceof Advised proxy ? proxy.getTargetSource().getTarget() : null;
         }
         return layers;
     }
