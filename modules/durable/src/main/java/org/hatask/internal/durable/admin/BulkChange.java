@@ -16,6 +16,7 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 
@@ -126,7 +127,7 @@ public final class BulkChange {
             try {
                 changeOne.apply(id, rule).ifPresent(this::count);
                 skippedIds.remove(id);
-            } catch (StoreUnavailableException e) {
+            } catch (StoreUnavailableException | SchemaException e) {
                 break; // The result reports the remaining tasks.
             }
         }

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,7 +51,7 @@ record BatchSteps(
     boolean advance(Batch batch) {
         try {
             return !batch.quarantined && stepAndStore(batch, tasks.now());
-        } catch (StoreUnavailableException e) {
+        } catch (StoreUnavailableException | SchemaException e) {
             throw e;
         } catch (RuntimeException e) {
             // If another node has caused the exception with a concurrent step, the version has changed.

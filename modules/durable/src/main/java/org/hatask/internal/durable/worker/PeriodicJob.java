@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.spi.SchemaException;
 import org.hatask.spi.StoreUnavailableException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -92,7 +93,7 @@ public final class PeriodicJob {
                 failureLogged = false;
                 log.info("The background job '{}' for durable tasks has recovered", purpose);
             }
-        } catch (StoreUnavailableException e) {
+        } catch (StoreUnavailableException | SchemaException e) {
             // The failure may be the first sign of an outage, so it is logged only after lease renewals have
             // succeeded.
             int responses = storeMonitor.responses();

@@ -65,7 +65,7 @@ public final class TaskStoreMonitor {
     /** Detects a renewal that hangs, because a request may block for many seconds before failing. Called four times a second. */
     synchronized void tick() {
         if (requestPending && ++ticksSinceRequest == TICKS_UNTIL_OUTAGE) {
-            recordOutage("does not respond: no response for 3s");
+            recordOutage("has not responded for 3s");
         }
     }
 

@@ -26,7 +26,7 @@ class TaskStoreMonitorTest {
         assertThat(watch.outage()).isNull();
 
         tick(1);
-        assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "does not respond: no response for 3s"));
+        assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "has not responded for 3s"));
 
         watch.onFailure("no connection");
         assertThat(watch.outage()).isEqualTo(new TaskStoreOutage(NOON, "no connection"));
