@@ -167,7 +167,8 @@ public @interface HaTask {
      * scheduled runs have no limit by default.
      *
      * <p>An attempt that was interrupted at its timeout has not succeeded, even if the method then returns normally. A direct call that a
-     * task makes gets at most the remaining time of that task.
+     * task makes gets at most the remaining time of that task. A durable task also passes its remaining time to the Spring
+     * transactions that it starts, and keeps its slot until the method ends.
      *
      * <pre>
      * &#64;HaTask(timeout = "${reports.timeout:30s}")

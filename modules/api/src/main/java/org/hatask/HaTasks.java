@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  * DurableTask task = tasks.prepare(() -&gt; invoices.send(invoiceId))
- *         .idempotencyKey("invoice-" + invoiceId)
+ *         .idempotencyKey(tenant + "/invoice-" + invoiceId)
  *         .startAfter(Duration.ofMinutes(5))
  *         .submit();
  * </pre>

@@ -11,7 +11,7 @@ public interface TaskSubmission {
 
     /**
      * Sets a key that prevents duplicate submissions. A later submission with the same task name and key stores nothing and returns
-     * the existing task, even if its arguments or options differ.
+     * the existing task, even if its arguments or options differ. All users share the keys, so include the tenant or the user.
      *
      * <p>The key is in use for as long as the task is stored, even if the task has failed or was cancelled. A finished task is kept
      * for its {@linkplain HaTask#retention retention}. To repeat the work, use another key or let an operator retry the task.
@@ -63,7 +63,7 @@ public interface TaskSubmission {
      *
      * <ul>
      *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
-     *       submission, and a new set of attempts. All its futures receive the result of the new arguments.
+     *       submission, and a new set of attempts. Its checkpoint is discarded. All its futures receive the result of the new arguments.
      *   <li>If the task is running, one successor is stored, which starts after the running attempt. Later submissions replace that
      *       successor. The earlier task gets no further attempt, and is cancelled instead.
      *   <li>If there is no such task or the task has finished, a new task is stored. If an operator retries the earlier task

@@ -95,6 +95,16 @@ class CommitApplication {
             BODIES.get(id).call();
         }
 
+        @HaTask(name = "timedWithoutTransaction", delivery = Delivery.DURABLE, timeout = "1s")
+        public void timedWithoutTransaction(String id) throws Exception {
+            BODIES.get(id).call();
+        }
+
+        @HaTask(name = "outer", delivery = Delivery.DURABLE, then = "then")
+        public void outer(String id) throws Exception {
+            BODIES.get(id).call();
+        }
+
         @HaTask(name = "ordered", delivery = Delivery.DURABLE, limit = @Limit(ordered = true))
         @Transactional
         public void ordered(@TaskKey String id) throws Exception {

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.stereotype.Component;
 
-/** Tests a node that has free slots for durable tasks but too many threads that have ignored their timeout. */
+/** Tests a node that has only one slot, and a method that ignores its timeout. */
 @HaClusterTest(
         nodes = 1,
         classes = {EngineAlone.Application.class, DurablePlacesTest.Desk.class},
-        properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=4", "ha.executor.threads=1"})
+        properties = {"ha.durable.poll-interval=50ms", "ha.durable.concurrency=1"})
 @Timeout(120)
 @TasksInH2
 @Extended
@@ -49,7 +49,7 @@ class DurablePlacesTest {
     }
 
     @Test
-    void taskWithoutAFreeThreadIsNotClaimedAndDoesNotTimeOut(HaTestCluster cluster) {
+    void aMethodKeepsItsSlotAfterItsTimeoutIsRecorded(HaTestCluster cluster) {
         HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
         // The first task of a cold node may time out before its method starts.
         String warmUp = tasks.submit("desk.warmUp", "none").id();

@@ -2,6 +2,7 @@ package org.hatask;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.awaitility.Awaitility.await;
 import static org.hatask.TaskState.CANCELLED;
 import static org.hatask.TaskState.FAILED;
 import static org.hatask.TaskState.SUCCEEDED;
@@ -13,15 +14,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaReport;
+import org.hatask.internal.durable.TaskManager;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 /** Adds the cases that do not depend on the database. */
@@ -199,5 +206,52 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
     })
     void theEndpointShowsThePromise(HaReport.Promise promise, String names) {
         assertPromise(promise, names);
+    }
+
+    @Test
+    void anExceptionAfterTheCommitAppearsInTheStatus() {
+        String id = submit("plain", () -> afterCommit(this::crash));
+
+        assertEnds(id, SUCCEEDED, "");
+        await().untilAsserted(() -> assertThat(String.valueOf(
+                        ((WebEndpointResponse<?>) node.getBean(HaEndpoint.class).reportSection("status")).getBody()))
+                .contains("failed-after-commit", id, "Planned failure"));
+    }
+
+    @Extended
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aParkedChildOfACancelledBatchIsCancelledWhenItsNodeReturns(boolean inFinishedInnerBatch) throws Exception {
+        CompletableFuture<String> started = new CompletableFuture<>();
+        CompletableFuture<Void> thawed = new CompletableFuture<>();
+        Body submitChild = () -> submit("plain", () -> {
+            started.complete(TaskContext.current().taskId());
+            thawed.join();
+            write("child");
+        });
+        register("then", () -> {});
+        String batch = submit("outer", () -> {
+            if (inFinishedInnerBatch) {
+                submit("outer", submitChild);
+            } else {
+                submitChild.run();
+            }
+            tasks.prepare("plain", "sibling").startAfter(Duration.ofHours(1)).submit();
+        });
+        String child = started.get(LONG.toSeconds(), TimeUnit.SECONDS);
+        String ownBatch = StoreInternals.park(node, child).batch().batchId();
+        if (inFinishedInnerBatch) {
+            awaitBatch(ownBatch, BatchState.SUCCEEDED);
+        }
+        node.getBean(TaskManager.class).batches().cancel(batch);
+        awaitBatch(batch, BatchState.CANCELLED);
+
+        thawed.complete(null);
+
+        assertEnds(child, CANCELLED, "");
+    }
+
+    private void awaitBatch(String id, BatchState state) {
+        await().atMost(LONG).until(() -> tasks.findBatch(id).orElseThrow().state() == state);
     }
 }

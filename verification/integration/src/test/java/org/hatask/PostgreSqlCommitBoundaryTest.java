@@ -5,7 +5,12 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.TaskState.FAILED;
 import static org.hatask.TaskState.SUCCEEDED;
+import static org.springframework.transaction.TransactionDefinition.PROPAGATION_REQUIRED;
 
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.support.Proof;
@@ -86,5 +91,49 @@ class PostgreSqlCommitBoundaryTest extends ServerCommitBoundaryTest {
 
         assertEnds(id, FAILED, "");
         assertThat(tasks.find(id).orElseThrow().error()).contains("current transaction is aborted");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jdbc", "jpa"})
+    void theTimeoutOfATaskEndsTheStatementsOfItsTransactions(String manager) throws SQLException {
+        assertStopsWaitingForALock(
+                "timedWithoutTransaction",
+                () -> in(manager, PROPAGATION_REQUIRED, () -> {
+                    if (manager.equals("jpa")) {
+                        persist("late");
+                    } else {
+                        write("late");
+                    }
+                }));
+    }
+
+    /** The interrupt of a virtual thread closes the socket in this way. */
+    @Test
+    void theServerEndsTheStatementOfATaskWhoseSocketWasClosed() throws SQLException {
+        assertStopsWaitingForALock("timed", () -> {
+            jdbc.execute((Connection connection) -> {
+                connection.setNetworkTimeout(Runnable::run, 500);
+                return true;
+            });
+            catchThrowable(() -> write("late"));
+            new CountDownLatch(1).await();
+        });
+    }
+
+    private void assertStopsWaitingForALock(String task, Body body) throws SQLException {
+        Callable<Integer> waiting = () -> outside.queryForObject(
+                "SELECT COUNT(*) FROM pg_locks WHERE relation = 'effect'::regclass AND NOT granted", Integer.class);
+        String id;
+        try (Connection other = outside.getDataSource().getConnection();
+                Statement statement = other.createStatement()) {
+            other.setAutoCommit(false);
+            statement.execute("LOCK TABLE effect");
+            id = submit(task, body);
+
+            await().atMost(LONG).until(waiting, count -> count == 1);
+            await().atMost(LONG).until(waiting, count -> count == 0);
+        }
+        assertEnds(id, FAILED, "");
+        assertThat(tasks.find(id).orElseThrow().error()).contains("timeout of 1s");
     }
 }

@@ -13,7 +13,9 @@ import org.hatask.FlakyDatabase.Operation;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.batch.Batch;
 import org.hatask.internal.durable.model.LimitOverride;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
@@ -53,6 +55,14 @@ final class StoreInternals {
     /** Ends the lease of a lost node, so that the test need not wait until the lease expires. */
     static void endLease(ApplicationContext survivor, HaNode lost) {
         survivor.getBean(TaskStore.class).workers().releaseNode(lost.incarnation(), /* hasDied= */ true);
+    }
+
+    /** Parks a running task, as a supervisor does when the task's third node has frozen. */
+    static TaskRecord park(ApplicationContext node, String id) {
+        TaskStore store = node.getBean(TaskStore.class);
+        return store.change(id, task -> Transitions.markLost(task, store.now(), "Frozen.", 1))
+                .orElseThrow()
+                .after();
     }
 
     /** Deletes the staged {@code then} task of a batch. */

@@ -108,7 +108,7 @@ class ArchitectureTest {
             .that()
             .resideOutsideOfPackage(INTERNAL + "jdbc..")
             .and()
-            .haveNameNotMatching(".*\\.submit\\.Transaction(Scope|Observer)(\\$.*)?")
+            .haveNameNotMatching(".*\\.submit\\.Transaction(Scope|Observer|Timeout)(\\$.*)?")
             .and()
             .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory)")
             .should()

@@ -2,6 +2,7 @@ package org.hatask.documented;
 
 import java.time.LocalDate;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTasks;
 import org.hatask.spi.JdbcFence;
 import org.springframework.security.config.annotation.web.builders.HttpSecurity;
@@ -90,6 +91,17 @@ public abstract class SampleContext {
         int update(String sql, Object... arguments);
     }
 
+    public interface JmsTemplate {
+        void convertAndSend(String destination, Object message);
+    }
+
+    public interface KafkaTemplate {
+        CompletableFuture<?> send(String topic, String value);
+    }
+
+    protected JmsTemplate jms;
+    protected KafkaTemplate kafka;
+    protected String tenant;
     protected Desk desk;
     protected Desk self;
     protected JdbcTemplate jdbc;

@@ -338,6 +338,16 @@ final class StatusEvaluator {
                                 + OneLine.of(failed.error(), MAX_ERROR_LENGTH),
                         failed.since(),
                         "Fix the cause and run it again, or dismiss the failure"));
+        durable.failuresAfterCommit()
+                .forEach(failure -> warnAbout(
+                        new Subject(failure.task(), failure.taskId(), null, null),
+                        Runbook.FAILED_AFTER_COMMIT,
+                        null,
+                        "Task " + failure.task() + " " + failure.taskId()
+                                + " threw after its commit, and does not run again: "
+                                + OneLine.of(failure.error(), MAX_ERROR_LENGTH),
+                        failure.at(),
+                        "Repeat the work that follows the commit, such as sending a message"));
         durable.stuckBatches()
                 .forEach(batch -> warnAbout(
                         new Subject(null, null, null, batch.id()),

@@ -49,8 +49,8 @@ class StatusEvaluatorTest {
             new HaReport.FailureDetectionInfo(false, List.of(), List.of(), List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
-    private DurableStatus durable =
-            new DurableStatus(null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null);
+    private DurableStatus durable = new DurableStatus(
+            null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null, List.of());
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -316,7 +316,8 @@ class StatusEvaluatorTest {
                 List.of(),
                 0,
                 0,
-                null);
+                null,
+                List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
@@ -333,7 +334,8 @@ class StatusEvaluatorTest {
         for (int seconds : List.of(29, 30)) {
             CleanupBlocker blocker = new CleanupBlocker("the session with pid 7", Duration.ofSeconds(seconds), 50_000);
             durable = new DurableStatus(
-                    null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker);
+                    null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker,
+                    List.of());
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
                     .hasSize(seconds - 29)
@@ -355,7 +357,8 @@ class StatusEvaluatorTest {
                 List.of(),
                 0,
                 0,
-                null);
+                null,
+                List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
@@ -439,7 +442,8 @@ class StatusEvaluatorTest {
                         List.of(),
                         0,
                         0,
-                        null);
+                        null,
+                        List.of());
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);
             }

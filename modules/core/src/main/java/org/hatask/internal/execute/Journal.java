@@ -48,6 +48,9 @@ public interface Journal {
     /** Reports an exception inside a transaction. If the rollback fails too, Spring throws only the exception of the rollback. */
     default void onFailureInTransaction(Throwable failure) {}
 
+    /** Reports an exception that followed the {@linkplain #committedSuccess committed success}. */
+    default void onFailureAfterCommit(Throwable failure) {}
+
     /** Returns the success that a transaction has committed, or null. */
     default Outcome.@Nullable Succeeded committedSuccess() {
         return null;

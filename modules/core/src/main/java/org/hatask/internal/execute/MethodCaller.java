@@ -267,8 +267,9 @@ final class MethodCaller {
         Attempt attempt = runningAttempt.details();
         Journal journal = runningAttempt.journal();
         Outcome committed = journal == null ? null : journal.committedSuccess();
-        if (committed != null) {
+        if (journal != null && committed != null) {
             if (error != null) {
+                journal.onFailureAfterCommit(error);
                 log.warn(
                         "Task {} threw after its transaction had committed. The task has succeeded and does not run again",
                         attempt,

@@ -122,7 +122,7 @@ final class DurableRuntime {
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);
         activity = new ActivityRecorder(store, dependencies.directCalls(), System::nanoTime);
         Function<TaskStore, TaskChanges> changesIn = target ->
-                new TaskChanges(target, handlers::handlerFor, this::announce, activity::countChange, batches::restart);
+                new TaskChanges(target, handlers::handlerFor, this::announce, activity::countChange, batches::unpark);
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         awaited = new AwaitedTasks(store, dependencies);
@@ -283,7 +283,8 @@ final class DurableRuntime {
                 batches.stuck(),
                 backlog.withoutKey(),
                 backlog.quarantined(),
-                storeMonitor.cleanupBlocker());
+                storeMonitor.cleanupBlocker(),
+                worker.runner().failuresAfterCommit().recent());
     }
 
     void finish() {

@@ -6,6 +6,7 @@ import java.util.Map;
 import org.hatask.BatchStatus;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.worker.FailuresAfterCommit;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param withoutKey a lower bound of the number of unfinished tasks for which this node has no encryption key
  * @param quarantined a lower bound of the number of corrupt tasks and schedules
  * @param cleanupBlocker the old snapshot that slows down the task store; null if there is none
+ * @param failuresAfterCommit the recent exceptions of tasks on this node whose success had already committed
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,
@@ -35,4 +37,5 @@ public record DurableStatus(
         List<BatchStatus> stuckBatches,
         long withoutKey,
         long quarantined,
-        @Nullable CleanupBlocker cleanupBlocker) {}
+        @Nullable CleanupBlocker cleanupBlocker,
+        List<FailuresAfterCommit.Failure> failuresAfterCommit) {}

@@ -4,10 +4,12 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -15,6 +17,7 @@ import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
+import org.hatask.TaskState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -128,6 +131,24 @@ public final class Batches {
 
     /** Changes a task that may run again. The change of a member is stored together with the reopening of its batch. */
     public Optional<TaskChange> restart(String id, UnaryOperator<TaskRecord> rule) {
+        return restart(id, rule, batch -> false);
+    }
+
+    /** Works like {@link #restart} for a parked task whose node has returned, but cancels the task if its batch was cancelled meanwhile. */
+    public Optional<TaskChange> unpark(String id, UnaryOperator<TaskRecord> rule) {
+        return restart(id, rule, this::isCancelled);
+    }
+
+    /** Includes the enclosing batches, because a cancellation does not change an inner batch that has finished. */
+    private boolean isCancelled(Batch batch) {
+        return Stream.iterate(batch, Objects::nonNull, inner -> inner.outerId()
+                        .flatMap(store::find)
+                        .orElse(null))
+                .limit(CancellingBatches.MAX_DEPTH)
+                .anyMatch(each -> each.state == BatchState.CANCELLING || each.state == BatchState.CANCELLED);
+    }
+
+    private Optional<TaskChange> restart(String id, UnaryOperator<TaskRecord> rule, Predicate<Batch> cancelsMember) {
         TaskRecord task = tasks.summaries(List.of(id)).stream().findFirst().orElse(null);
         if (task == null
                 || task.batch() == null
@@ -144,9 +165,14 @@ public final class Batches {
             });
         }
         return sweeps.change(task.batch().batchId(), batch -> {
-                    batch.reopen(id, !task.isThenTask(), tasks.now());
                     batch.changedTasks.add(id);
-                    batch.taskRule = rule;
+                    if (cancelsMember.test(batch)) {
+                        batch.taskRule = stored ->
+                                stored.state() == TaskState.PARKED ? Transitions.cancel(stored, tasks.now()) : stored;
+                    } else {
+                        batch.reopen(id, !task.isThenTask(), tasks.now());
+                        batch.taskRule = rule;
+                    }
                 })
                 .map(batch -> batch.storedChanges.stream().findFirst())
                 .orElseGet(() -> tasks.change(id, rule));

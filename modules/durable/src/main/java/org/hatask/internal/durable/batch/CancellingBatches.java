@@ -17,7 +17,7 @@ final class CancellingBatches {
     private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     /** Limits the reads for one task, also if corrupt records form a cycle. */
-    private static final int MAX_DEPTH = 100;
+    static final int MAX_DEPTH = 100;
 
     private record Seen(boolean isCancelling, @Nullable String outer) {}
 

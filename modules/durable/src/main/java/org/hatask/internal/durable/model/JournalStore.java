@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.model;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -72,6 +73,9 @@ public interface JournalStore {
 
         /** Reports whether the transaction is known to have committed. A rollback to an earlier savepoint also reports false. */
         void onCompletion(Consumer<Boolean> action);
+
+        /** Makes the database server end each statement after this time, where the server would not notice a closed socket. */
+        void limitStatements(Duration timeout);
 
         boolean keepClaim(TaskRecord task);
 

@@ -57,6 +57,7 @@ final class TransactionObserver implements TransactionExecutionListener {
             Set<Object> ownResources = boundResources();
             ownResources.removeAll(enclosing);
             TransactionScope.begin(ownResources);
+            TransactionTimeout.apply(ownResources);
         }
     }
 

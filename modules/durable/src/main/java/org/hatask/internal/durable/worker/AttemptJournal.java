@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -22,6 +23,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.submit.OnFailure;
 import org.hatask.internal.durable.submit.Transaction;
+import org.hatask.internal.durable.submit.TransactionTimeout;
 import org.hatask.internal.execute.Children;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
@@ -65,6 +67,7 @@ public final class AttemptJournal implements Journal {
     private volatile AttemptCommit.@Nullable Success success;
     private volatile @Nullable RuntimeException writeFailure;
     private volatile @Nullable Throwable failureInTransaction;
+    private final CompletableFuture<Throwable> failureAfterCommit = new CompletableFuture<>();
 
     AttemptJournal(ClaimedTask claimed, ChangeWriter writer, JournalStore store, TaskCodec codec, OutcomeRules rules) {
         this.rules = rules;
@@ -124,6 +127,7 @@ public final class AttemptJournal implements Journal {
         }
         claimed.markRecordsState();
         return commits.computeIfAbsent(transaction.identity(), identity -> {
+            Optional.ofNullable(TransactionTimeout.current()).ifPresent(transaction::limitStatements);
             AttemptCommit commit = new AttemptCommit(claimed, transaction);
             transaction.beforeCommit(() -> write(commit));
             transaction.onCompletion(committed -> {
@@ -147,6 +151,16 @@ public final class AttemptJournal implements Journal {
     @Override
     public void onFailureInTransaction(Throwable failure) {
         failureInTransaction = failure;
+    }
+
+    @Override
+    public void onFailureAfterCommit(Throwable failure) {
+        failureAfterCommit.complete(failure);
+    }
+
+    /** Returns a future that completes only if the method throws after its success has committed. */
+    CompletableFuture<Throwable> failureAfterCommit() {
+        return failureAfterCommit;
     }
 
     /** Returns the real cause where Spring or Hibernate has wrapped a failed write, or reports only the rollback on a lost connection. */

@@ -1,8 +1,8 @@
 package org.hatask.internal.durable.worker;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Clock;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -72,13 +72,11 @@ public final class AttemptRunner {
     private final ChangeWriter changeWriter;
     private final Consumer<TaskChange> onStored;
     private final LongAdder supersededOutcomes = new LongAdder();
+    private final FailuresAfterCommit failuresAfterCommit = new FailuresAfterCommit(Clock.systemUTC());
     private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
 
     /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
-
-    /** Counts by name the methods that still run after their timeout has freed their slot. Their threads must not grow without limit. */
-    private final Map<String, Integer> abandoned = new ConcurrentHashMap<>();
 
     /**
      * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK poison limit},
@@ -160,9 +158,7 @@ public final class AttemptRunner {
 
     /** Returns whether this node would start an attempt of the task now. */
     boolean admits(TaskDefinition task) {
-        return !failedByShutdown.contains(task.name())
-                && abandoned.getOrDefault(task.name(), 0) < executor.threads()
-                && executor.admits(task, partition(task));
+        return !failedByShutdown.contains(task.name()) && executor.admits(task, partition(task));
     }
 
     /** Returns the partition of a durable task. The index is always 0, because groups with several partitions cannot have durable tasks. */
@@ -229,6 +225,8 @@ public final class AttemptRunner {
             return;
         }
         AttemptJournal journal = new AttemptJournal(claimed, changeWriter, store.journal(), codec, rules);
+        journal.failureAfterCommit()
+                .thenAccept(failure -> failuresAfterCommit.add(record.task(), record.id(), failure.toString()));
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(attempt, () -> readArguments(task, record, call.arguments()), journal);
@@ -251,8 +249,13 @@ public final class AttemptRunner {
         }
         whenComplete(awaited, (result, error) -> {
             if (!outcome.isDone()) {
-                abandoned.merge(task.name(), 1, Integer::sum);
-                outcome.thenRun(() -> abandoned.merge(task.name(), -1, Integer::sum));
+                // The method may still hold a connection, and the slots protect the application's pool.
+                claimedTasks.keepSlot(claimed);
+                whenComplete(outcome, (late, lateError) -> {
+                    claimedTasks.freeKeptSlot(claimed);
+                    onCapacity.accept(claimed);
+                    startWaitingTasks();
+                });
             }
             TaskRecord committed = journal.committedRecord();
             if (committed != null) {
@@ -408,6 +411,10 @@ public final class AttemptRunner {
     /** Returns how many outcomes were dropped because their claim had ended. */
     public long supersededOutcomes() {
         return supersededOutcomes.sum();
+    }
+
+    public FailuresAfterCommit failuresAfterCommit() {
+        return failuresAfterCommit;
     }
 
     void cancel(ClaimedTask claimed, String reason) {

@@ -28,7 +28,7 @@ final class ClaimedTask {
         /** The task has a slot, but is not submitted to the executor yet. */
         STARTING,
         RUNNING,
-        /** The task has no slot, and waits until its final change is written. */
+        /** The task waits until its final change is written. Only a method that has ignored its timeout still has a slot. */
         FINISHING,
         DONE;
 

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.internal.definition.NodeConcurrency;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -79,6 +80,9 @@ final class ClaimedTasks {
      * The tasks whose attempt ran on this node but whose outcome was not stored. {@link ClaimReconciler} resolves them.
      */
     private final Set<ClaimedTask> unrecordedTasks = new LinkedHashSet<>();
+
+    /** The tasks that have a slot in any state, because their method still runs after its timeout. */
+    private final Set<ClaimedTask> overdue = new HashSet<>();
 
     /** The tasks that have finished last and may run again, in that order. */
     private final Deque<ClaimedTask> lastFinished = new ArrayDeque<>();
@@ -209,6 +213,17 @@ final class ClaimedTasks {
         }
     }
 
+    /** Takes a slot for a method that outlasts its attempt. The slot stays taken after {@link #finish}, until {@link #freeKeptSlot}. */
+    synchronized void keepSlot(ClaimedTask claimed) {
+        overdue.add(claimed);
+        slotsOf(claimed.task().name()).forceAcquire(claimed.task().name());
+    }
+
+    synchronized void freeKeptSlot(ClaimedTask claimed) {
+        overdue.remove(claimed);
+        slotsOf(claimed.task().name()).release(claimed.task().name());
+    }
+
     /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */
     synchronized List<ClaimedTask> finishWaiting(Predicate<ClaimedTask> filter) {
         List<ClaimedTask> found = waiting.stream().filter(filter).toList();
@@ -322,9 +337,9 @@ final class ClaimedTasks {
         // One of these tasks may always start, even if long durable tasks hold all slots.
         boolean hasExtraSlot = free <= 0
                 && mayUseExtraSlot.test(name)
-                && tasks.stream()
-                        .noneMatch(claimed -> claimed.state().hasSlot()
-                                && mayUseExtraSlot.test(claimed.task().name()));
+                && withSlot()
+                        .noneMatch(
+                                claimed -> mayUseExtraSlot.test(claimed.task().name()));
         int startable = hasExtraSlot ? 1 : free;
         NodeConcurrency limit = limits.apply(name);
         return limit == null ? startable : Math.min(startable, limit.limit() - slotsUnder(limit));
@@ -335,10 +350,13 @@ final class ClaimedTasks {
     }
 
     private int slotsUnder(NodeConcurrency limit) {
-        return (int) tasks.stream()
-                .filter(claimed -> claimed.state().hasSlot()
-                        && limit.equals(claimed.task().runLimits().concurrency()))
+        return (int) withSlot()
+                .filter(claimed -> limit.equals(claimed.task().runLimits().concurrency()))
                 .count();
+    }
+
+    private Stream<ClaimedTask> withSlot() {
+        return Stream.concat(tasks.stream().filter(claimed -> claimed.state().hasSlot()), overdue.stream());
     }
 
     private static int count(Collection<ClaimedTask> among, String name) {

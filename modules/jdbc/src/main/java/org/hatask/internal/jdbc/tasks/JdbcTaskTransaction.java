@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -17,6 +18,7 @@ import org.hatask.internal.jdbc.SqlStates;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 
 /**
@@ -79,6 +81,23 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
     @Override
     public void onCompletion(Consumer<Boolean> action) {
         TransactionScope.runAtCompletion(transaction.holder(), action);
+    }
+
+    /** The interrupt of a virtual thread closes the socket, so the driver cancels nothing, and PostgreSQL would wait for a lock for ever. */
+    @Override
+    public void limitStatements(Duration timeout) {
+        // A lazy proxy must not choose its connection yet, because the method may still set a routing key.
+        if (transaction.holder().getConnection() instanceof ConnectionProxy) {
+            return;
+        }
+        run(session -> {
+            if (session.database() == Database.POSTGRESQL
+                    && session.query("SHOW statement_timeout", Map.of(), row -> row.getString(1))
+                            .contains("0")) {
+                execute(session.connection(), "SET LOCAL statement_timeout = " + timeout.toMillis());
+            }
+            return true;
+        });
     }
 
     @Override
