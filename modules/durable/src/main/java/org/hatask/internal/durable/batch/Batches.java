@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
@@ -141,11 +140,14 @@ public final class Batches {
 
     /** Includes the enclosing batches, because a cancellation does not change an inner batch that has finished. */
     private boolean isCancelled(Batch batch) {
-        return Stream.iterate(batch, Objects::nonNull, inner -> inner.outerId()
-                        .flatMap(store::find)
-                        .orElse(null))
-                .limit(CancellingBatches.MAX_DEPTH)
-                .anyMatch(each -> each.state == BatchState.CANCELLING || each.state == BatchState.CANCELLED);
+        Batch each = batch;
+        for (int depth = 0; each != null && depth < CancellingBatches.MAX_DEPTH; depth++) {
+            if (each.state == BatchState.CANCELLING || each.state == BatchState.CANCELLED) {
+                return true;
+            }
+            each = each.outerId().flatMap(store::find).orElse(null);
+        }
+        return false;
     }
 
     private Optional<TaskChange> restart(String id, UnaryOperator<TaskRecord> rule, Predicate<Batch> cancelsMember) {

@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.submit;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Set;
 import org.hatask.TaskContext;
 import org.hatask.internal.execute.Journal;
@@ -43,7 +44,9 @@ public final class TransactionTimeout {
         for (Object key : resourceKeys) {
             if (TransactionSynchronizationManager.getResource(key) instanceof ResourceHolderSupport holder
                     && (holder.getDeadline() == null
-                            || holder.getDeadline().getTime() > System.currentTimeMillis() + timeout.toMillis())) {
+                            || holder.getDeadline()
+                                    .toInstant()
+                                    .isAfter(Instant.now().plus(timeout)))) {
                 holder.setTimeoutInMillis(timeout.toMillis());
                 if (HIBERNATE_PRESENT) {
                     InHibernate.apply(holder, timeout);
