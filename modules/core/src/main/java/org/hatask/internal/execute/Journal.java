@@ -32,7 +32,7 @@ public interface Journal {
     /**
      * Lets the transaction of the calling thread commit only while the attempt holds its claim and no cancellation is requested.
      *
-     * @return false if the thread has no writing transaction on the data source of the task store
+     * @return false if the thread has no writing transaction on the data source of the task store or on a router
      */
     default boolean guardTransaction() {
         return false;

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param url has no parameters or credentials
  * @param catalog null in MySQL, where a catalog is a schema
+ * @param user the database user at the time when the tables were found
  * @param prefix the start of the table names, with their schema
  */
 public record TableLocation(

@@ -96,6 +96,8 @@ class PostgreSqlFrozenWriterTest extends FrozenWriterConformanceTest {
             }
         };
         Node node = new Node(opaque);
+        // This fence has had no startup, so its first pass needs a second connection to find the table.
+        node.write("other", 2);
 
         List<CompletableFuture<Void>> callers = node.writers(12, "a", 2);
 
