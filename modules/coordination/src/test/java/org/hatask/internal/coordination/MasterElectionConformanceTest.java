@@ -436,7 +436,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         awaitHeld(n1);
         N n2 = start("n2", LONG_SESSION);
         awaitInElection(n2);
-        n2.preferOtherNodes("n2 is suspect");
+        // The mark is not published yet, so n1 accepts the command.
+        n2.state.updateSelf(self -> self.withMarks(new NodeMarks(false, null, Map.of(), "n2 is suspect", false)));
 
         OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 

@@ -109,7 +109,7 @@ class WorkerLeaseTest {
         assertThat(watch.outage())
                 .isNotNull()
                 .extracting(TaskStoreOutage::problem)
-                .isEqualTo("cut off");
+                .isEqualTo("does not respond: cut off");
 
         flaky.set(NetworkState.CONNECTED);
         lease.renew();
