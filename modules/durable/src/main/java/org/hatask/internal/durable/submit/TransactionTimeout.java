@@ -61,8 +61,8 @@ public final class TransactionTimeout {
         static void apply(ResourceHolderSupport holder, Duration timeout) {
             if (holder instanceof EntityManagerHolder jpa
                     && jpa.getEntityManager().getDelegate() instanceof SharedSessionContractImplementor session) {
-                // Hibernate rounds the remaining time down to seconds.
-                session.getJdbcCoordinator().setTransactionTimeOut((int) timeout.toSeconds() + 1);
+                // Makes up for two roundings to whole seconds: the one here, and Hibernate's for each statement.
+                session.getJdbcCoordinator().setTransactionTimeOut((int) timeout.toSeconds() + 2);
             }
         }
     }
