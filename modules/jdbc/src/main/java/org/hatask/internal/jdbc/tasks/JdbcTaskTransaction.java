@@ -89,7 +89,8 @@ record JdbcTaskTransaction(ApplicationTransaction.Joinable transaction, JournalT
             return;
         }
         run(session -> {
-            if (session.database() == Database.POSTGRESQL
+            // A router may lead to another kind of database than the task store.
+            if (Database.of(session.connection()) == Database.POSTGRESQL
                     && session.query("SHOW statement_timeout", Map.of(), row -> row.getString(1))
                             .contains("0")) {
                 execute(session.connection(), "SET LOCAL statement_timeout = " + timeout.toMillis());
