@@ -56,7 +56,12 @@ public record TableLocation(
 
     /** Returns whether the connection leads to the database of the tables, whatever its current schema is. */
     public boolean isReachedBy(Connection connection) throws SQLException {
-        return url.equals(urlOf(connection)) && (catalog == null || catalog.equals(connection.getCatalog()));
+        return url.equals(urlOf(connection)) && sharesCatalogWith(connection);
+    }
+
+    /** Returns whether the connection's database has the same name as the database of the tables, on whatever server. */
+    public boolean sharesCatalogWith(Connection connection) throws SQLException {
+        return catalog == null || catalog.equals(connection.getCatalog());
     }
 
     private static String urlOf(Connection connection) throws SQLException {

@@ -213,11 +213,13 @@ final class ApplicationTransaction {
 
         private boolean leadsTo(TableLocation tables) throws SQLException {
             Connection connection = connection();
-            // A router's other users may have no privileges. The user of a plain pool changes when credentials rotate.
+            if (!isRouter(boundDataSource)) {
+                // The URL and the user of one pool can change, after a driver's failover or a rotation of credentials.
+                return tables.sharesCatalogWith(connection);
+            }
+            // A router's other users may have no privileges.
             return tables.isReachedBy(connection)
-                    && (!isRouter(boundDataSource)
-                            || Objects.equals(
-                                    tables.user(), connection.getMetaData().getUserName()));
+                    && Objects.equals(tables.user(), connection.getMetaData().getUserName());
         }
 
         Connection connection() throws SQLException {
