@@ -104,13 +104,13 @@ class ArchitectureTest {
     static final ArchRule onlyTheJdbcModuleUsesSpringJdbc = onlyUsedBy(List.of("jdbc.."), "org.springframework.jdbc..");
 
     @ArchTest
-    static final ArchRule onlyTheJdbcModuleAndSubmissionsUseSpringTransactions = noClasses()
+    static final ArchRule onlyTheJdbcModuleAndFewOtherClassesUseSpringTransactions = noClasses()
             .that()
             .resideOutsideOfPackage(INTERNAL + "jdbc..")
             .and()
             .haveNameNotMatching(".*\\.submit\\.Transaction(Scope|Observer|Timeout)(\\$.*)?")
             .and()
-            .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory)")
+            .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory|RollbackRule)")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.springframework.transaction..");

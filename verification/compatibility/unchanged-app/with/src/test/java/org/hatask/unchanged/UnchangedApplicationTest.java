@@ -34,7 +34,7 @@ class UnchangedApplicationTest {
 
     /** Before you add a jar here, check that no common library changes its behaviour when it finds the jar. */
     private static final String REVIEWED_JARS = "(curator-.*|zookeeper(-jute)?|netty-.*|guava|failureaccess|commons-io"
-            + "|metrics-core|snappy-java|reactor-core|reactive-streams|spring-cloud-loadbalancer)-\\d.*";
+            + "|metrics-core|snappy-java|reactor-core|reactive-streams|spring-cloud-(starter-)?loadbalancer)-\\d.*";
 
     private final HttpClient http = HttpClient.newHttpClient();
 
