@@ -97,6 +97,17 @@ final class DeskClient {
         return tryGet(node, "/actuator/health").filter(Response::isOk).isPresent();
     }
 
+    /** Returns whether the node has joined as a backup, which refuses web traffic and so is never healthy. */
+    boolean isBackup(URI node) {
+        return ha(node).filter(ha -> {
+                    String id = ha.path("node").path("id").asText();
+                    return ha.path("topology").asText().equals("primary-backup")
+                            && ha.path("members").findValuesAsText("id").contains(id)
+                            && !ha.path("master").path("id").asText(id).equals(id);
+                })
+                .isPresent();
+    }
+
     private Optional<Response> tryGet(URI node, String path) {
         try {
             return Optional.of(

@@ -59,9 +59,9 @@ final class NodeProcess implements AutoCloseable {
         return process;
     }
 
-    /** Returns whether the health endpoint reports UP, which means that the node has joined the cluster and accepts calls. */
+    /** Returns whether the node has joined the cluster, and either accepts calls or is a backup. */
     boolean isReady() {
-        return process.isAlive() && client.isHealthy(uri);
+        return process.isAlive() && (client.isHealthy(uri) || client.isBackup(uri));
     }
 
     /** @throws ClusterException with the end of the log, if the node exits or the timeout passes first */
