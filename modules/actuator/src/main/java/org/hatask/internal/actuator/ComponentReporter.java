@@ -21,12 +21,12 @@ final class ComponentReporter {
 
     private static final Set<String> WITHOUT_CONCERN = Set.of("RUNNING", "UNKNOWN");
 
-    private final StatusEvaluator.StatusInput input;
+    private final StatusInput input;
 
     /** The states by component name and node id. */
     private final Map<String, Map<String, ComponentOnNode>> states = new TreeMap<>();
 
-    ComponentReporter(StatusEvaluator.StatusInput input) {
+    ComponentReporter(StatusInput input) {
         this.input = input;
         input.components()
                 .forEach((node, components) -> components.forEach(
@@ -109,7 +109,7 @@ final class ComponentReporter {
                         Runbook.COMPONENT_FAILED,
                         node,
                         "has a failure in component " + state.name() + ": "
-                                + OneLine.of(state.problem(), StatusEvaluator.MAX_ERROR_LENGTH),
+                                + OneLine.of(state.problem(), Concerns.MAX_ERROR_LENGTH),
                         state.state().equals("RUNNING") ? null : state.since(),
                         "Fix the cause in the node's log. The component is tried again automatically"));
             }

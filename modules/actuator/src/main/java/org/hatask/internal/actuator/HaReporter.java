@@ -128,7 +128,7 @@ public final class HaReporter {
     HaReport report(ClusterStatistics statistics) {
         ClusterView view = cluster.view();
         HaReport.OwnNode self = ownNode(view);
-        StatusEvaluator.StatusInput input = statusInput(view, self, statistics);
+        StatusInput input = statusInput(view, self, statistics);
         return new HaReport(
                 input.now(),
                 StatusEvaluator.evaluate(input, concernTimestamps),
@@ -186,8 +186,7 @@ public final class HaReporter {
                 .count();
     }
 
-    private StatusEvaluator.StatusInput statusInput(
-            ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
+    private StatusInput statusInput(ClusterView view, HaReport.OwnNode self, ClusterStatistics statistics) {
         List<HaReport.DepartureInfo> departed = events.departed();
         List<HaReport.GroupInfo> groups = new GroupReporter(view, departed).groups();
         Map<String, List<NodeStatistics.ComponentOnNode>> componentsByNode = new HashMap<>();
@@ -200,7 +199,7 @@ public final class HaReporter {
                 .filter(node -> health.withoutForcedOpen(List.of(node)).isEmpty())
                 .map(Node::id)
                 .toList();
-        return new StatusEvaluator.StatusInput(
+        return new StatusInput(
                 clock.instant(),
                 self,
                 master(view),

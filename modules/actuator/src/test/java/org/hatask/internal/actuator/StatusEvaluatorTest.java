@@ -58,7 +58,7 @@ class StatusEvaluatorTest {
 
     private HaReport.ClusterStatus evaluate(HaReport.MemberInfo... members) {
         return StatusEvaluator.evaluate(
-                new StatusEvaluator.StatusInput(
+                new StatusInput(
                         now,
                         self,
                         master,
