@@ -14,19 +14,45 @@ import org.jspecify.annotations.Nullable;
  * @param failing how each task fails that keeps failing on the node, by task name
  * @param handOver why the node should give up its masterships, or null
  * @param backingOff whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
+ * @param masterTasks the problems of {@code MASTER} tasks on the node, by task name. Only the status uses them
  */
 public record NodeMarks(
         boolean starting,
         @Nullable String unfit,
         Map<String, String> failing,
         @Nullable String handOver,
-        boolean backingOff) {
+        boolean backingOff,
+        Map<String, MasterTaskProblem> masterTasks) {
+
+    /**
+     * The problem of one {@code MASTER} task.
+     *
+     * @param how a phrase that follows the name of the task
+     * @param blocking whether so many calls hang that {@code MASTER} tasks cannot run
+     */
+    public record MasterTaskProblem(String how, boolean blocking) {}
 
     public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false);
 
     public NodeMarks {
-        // A stored record may lack the map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
+        // A stored record may lack a map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
         failing = failing == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
+        masterTasks =
+                masterTasks == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(masterTasks)));
+    }
+
+    /** Creates marks without problems of {@code MASTER} tasks. */
+    public NodeMarks(
+            boolean starting,
+            @Nullable String unfit,
+            Map<String, String> failing,
+            @Nullable String handOver,
+            boolean backingOff) {
+        this(starting, unfit, failing, handOver, backingOff, Map.of());
+    }
+
+    public NodeMarks withMasterTasks(Map<String, MasterTaskProblem> problems) {
+        return new NodeMarks(starting, unfit, failing, handOver, backingOff, problems);
     }
 
     /** Returns whether the node is only the last resort for all tasks. */

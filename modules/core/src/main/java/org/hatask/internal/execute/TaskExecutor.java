@@ -603,6 +603,22 @@ public final class TaskExecutor implements AutoCloseable {
      */
     public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
 
+    /** Returns the attempts of {@code MASTER} tasks that are running or queued. */
+    public List<OpenAttempt> openMasterAttempts() {
+        return runningAttempts.stream()
+                .filter(RunningAttempt::isForMaster)
+                .map(attempt -> new OpenAttempt(attempt.details().task(), attempt.age(), attempt.runningFor()))
+                .toList();
+    }
+
+    /**
+     * An attempt that has not finished.
+     *
+     * @param age the time since this node received the attempt
+     * @param runningFor the time since the method was called; zero while the attempt is queued
+     */
+    public record OpenAttempt(TaskDefinition task, Duration age, Duration runningFor) {}
+
     public void reportRunsTo(RunListener listener) {
         runListener = listener;
     }

@@ -73,16 +73,26 @@ final class FailureStreak {
             pause = FIRST_PAUSE;
             trialAt = null;
         } else if (outcome instanceof Outcome.Failed failed) {
-            if (failed.rejectionTypes().isEmpty() && !failed.isCausedBy(SnoozeException.class)) {
-                // The message may contain the application's data, which must not reach the coordination store.
-                addFailure(
-                        "keeps failing with "
-                                + failed.typeNames().stream().findFirst().orElse("an exception"),
-                        now);
+            if (isEvidence(failed)) {
+                addFailure(describe(failed), now);
             }
         } else if (hasHung(task, outcome, tookNanos, now)) {
-            addFailure("keeps running into its timeout of " + task.timeoutText(), now);
+            addFailure(describeTimeouts(task), now);
         }
+    }
+
+    /** Returns false for a snooze, and for the rejection of a user or an argument. */
+    static boolean isEvidence(Outcome.Failed failed) {
+        return failed.rejectionTypes().isEmpty() && !failed.isCausedBy(SnoozeException.class);
+    }
+
+    /** Omits the message, because it may contain the application's data, which must not reach the coordination store. */
+    static String describe(Outcome.Failed failed) {
+        return "keeps failing with " + failed.typeNames().stream().findFirst().orElse("an exception");
+    }
+
+    static String describeTimeouts(TaskDefinition task) {
+        return "keeps running into its timeout of " + task.timeoutText();
     }
 
     /**

@@ -29,6 +29,7 @@ import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.ValueCopier;
 import org.hatask.internal.execute.pool.CallbackThreads;
 import org.hatask.internal.health.HealthTimer;
+import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.NodeBreakers;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.StuckTaskWatchdog;
@@ -128,8 +129,12 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         executor = newExecutor(observer, tests);
         watchdog = new StuckTaskWatchdog(executor, () -> self().id(), health::isNodeResponsible);
         verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
-        executor.reportRunsTo(verdict::recordRun);
-        marks = new MarkPublisher(this, verdict, context);
+        MasterTaskWatch masterTasks = new MasterTaskWatch();
+        executor.reportRunsTo((task, outcome, tookNanos) -> {
+            verdict.recordRun(task, outcome, tookNanos);
+            masterTasks.recordRun(task, outcome, System.nanoTime());
+        });
+        marks = new MarkPublisher(this, verdict, masterTasks, context);
         memoryPort = network == null ? null : new MemoryPort(network);
         transport = newTransport(tls);
         reachability = new Reachability(

@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.health.Finding;
+import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.OwnMarks;
 import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +38,7 @@ public final class MarkPublisher {
 
     private final Engine engine;
     private final Verdict verdict;
+    private final MasterTaskWatch masterTasks;
     private final ConfigurableApplicationContext context;
     private final ApplicationFitness fitness;
     private final OwnMarks marks;
@@ -46,9 +48,10 @@ public final class MarkPublisher {
     private long nextRefreshAt = nextWriteAt;
     private List<Finding> findings = List.of();
 
-    MarkPublisher(Engine engine, Verdict verdict, ConfigurableApplicationContext context) {
+    MarkPublisher(Engine engine, Verdict verdict, MasterTaskWatch masterTasks, ConfigurableApplicationContext context) {
         this.engine = engine;
         this.verdict = verdict;
+        this.masterTasks = masterTasks;
         this.context = context;
         marks = new OwnMarks(verdict);
         fitness = new ApplicationFitness(context, this::tick);
@@ -74,7 +77,12 @@ public final class MarkPublisher {
         String stuck = engine.watchdog().state().suspect();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
-                view, engine.tasks().all(), fitness.isStarting(), stuck != null ? stuck : fitness.problem(now), now);
+                        view,
+                        engine.tasks().all(),
+                        fitness.isStarting(),
+                        stuck != null ? stuck : fitness.problem(now),
+                        now)
+                .withMasterTasks(masterTasks.problems(engine.executor().openMasterAttempts(), now));
         boolean isStartupStep = before.starting() != after.starting();
         if (!after.equals(before) && (isStartupStep || now - nextWriteAt >= 0)) {
             nextWriteAt = isStartupStep ? now : now + WRITE_PAUSE.toNanos();
