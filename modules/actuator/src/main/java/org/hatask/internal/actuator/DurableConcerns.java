@@ -8,10 +8,14 @@ import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.Subject;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.durable.admin.DurableStatus;
+import org.hatask.internal.durable.admin.StalledSchedule;
+import org.hatask.internal.durable.admin.Standstill;
 import org.hatask.internal.durable.admin.TaskFailures;
+import org.hatask.internal.durable.claim.WorkerStatus;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
@@ -54,8 +58,64 @@ record DurableConcerns(StatusInput input, Concerns concerns) {
                     "End that transaction, or remove the replication slot or the standby's feedback");
         }
         checkRoles();
+        checkStandstill(durable.standstill(), outage != null);
+        durable.stalledSchedules().forEach(this::reportStalledSchedule);
         checkFailures(durable);
         checkWaitingTasks(durable);
+    }
+
+    /** @param storeIsSilent whether the cause already has a concern of its own */
+    private void checkStandstill(Standstill standstill, boolean storeIsSilent) {
+        if (storeIsSilent) {
+            return;
+        }
+        WorkerStatus.ClaimFailure failure = standstill.claimFailure();
+        String claimError =
+                failure == null ? "" : ". Claims fail: " + OneLine.of(failure.error(), Concerns.MAX_ERROR_LENGTH);
+        String remedy =
+                "Check the logs of the nodes, and the database for locks and rejected statements. The tasks are not lost";
+        if (standstill.total()) {
+            concerns.canRun().put(TaskCategory.DURABLE, false);
+        }
+        if (standstill.total() && standstill.tasks().isEmpty() && failure != null) {
+            concerns.add(Concerns.critical(
+                    Runbook.TASKS_STALLED, null, "No durable task starts" + claimError, failure.since(), remedy));
+        }
+        for (Standstill.StalledTasks tasks : standstill.tasks()) {
+            TaskRecord first = tasks.first();
+            String error = first.lastError();
+            concerns.add(new Concern(
+                    standstill.total() ? Severity.CRITICAL : Severity.WARNING,
+                    null,
+                    "Task " + first.task() + " stands still; due and waiting: " + TaskCounts.format(tasks.count())
+                            + claimError
+                            + (tasks.slotsOverdue() ? ". Attempts that have timed out still hold its slots" : "")
+                            + (error == null
+                                    ? ""
+                                    : ". The last error of the first task is: "
+                                            + OneLine.of(error, Concerns.MAX_ERROR_LENGTH)),
+                    first.dueAt(),
+                    tasks.slotsOverdue()
+                            ? "Take a thread dump, and end the wait of these attempts or restart their node"
+                            : remedy,
+                    Runbook.TASKS_STALLED.anchor(),
+                    Subject.ofTask(first.task(), null)));
+        }
+    }
+
+    private void reportStalledSchedule(StalledSchedule schedule) {
+        String name = OneLine.of(
+                schedule.id().isEmpty() ? schedule.task() : schedule.task() + " '" + schedule.id() + "'",
+                Concerns.MAX_ERROR_LENGTH);
+        String error = schedule.error() == null ? "" : ": " + OneLine.of(schedule.error(), Concerns.MAX_ERROR_LENGTH);
+        concerns.warnAbout(
+                new Subject(schedule.task(), null, schedule.id(), null),
+                Runbook.SCHEDULE_STALLED,
+                null,
+                "Schedule " + name + " misses its times, because "
+                        + (schedule.failures() == 0 ? "nothing starts its run" : "its run keeps failing" + error),
+                schedule.since(),
+                "Check the logs of the nodes and fix the cause. The schedule then continues by itself");
     }
 
     private void checkFailures(DurableStatus durable) {

@@ -211,6 +211,7 @@ public final class HaReporter {
                 coordination.status(),
                 new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings, forcedOpen),
                 standby.get(),
+                MasterConcerns.findTaskProblems(view, registry.get()),
                 componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),

@@ -1,19 +1,72 @@
 package org.hatask.internal.actuator;
 
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.hatask.internal.actuator.HaReport.Concern;
+import org.hatask.internal.actuator.HaReport.Severity;
+import org.hatask.internal.actuator.HaReport.Subject;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the concerns about the masters of the cluster and of its groups. */
 record MasterConcerns(StatusInput input, Concerns concerns) {
 
+    /** The problem of a {@code MASTER} task, which belongs to the category {@code MASTER} or {@code GROUP}. */
+    record TaskProblem(String node, String task, TaskCategory category, NodeMarks.MasterTaskProblem problem) {}
+
+    /** Returns the problems that the members have published, except those of former masters. */
+    static List<TaskProblem> findTaskProblems(ClusterView view, TaskRegistry registry) {
+        List<TaskProblem> found = new ArrayList<>();
+        for (Node node : view.members()) {
+            node.marks().masterTasks().forEach((task, problem) -> {
+                boolean hasGroup = registry.find(task)
+                        .filter(known -> !known.group().isEmpty())
+                        .isPresent();
+                if (hasGroup
+                        ? view.assignment().leaders().stream().anyMatch(leader -> leader.is(node))
+                        : view.isMaster(node)) {
+                    found.add(new TaskProblem(
+                            node.id(), task, hasGroup ? TaskCategory.GROUP : TaskCategory.MASTER, problem));
+                }
+            });
+        }
+        return found;
+    }
+
     void check() {
         concerns.recordAvailability(TaskCategory.MASTER, masterProblem());
         if (!input.groups().isEmpty()) {
             checkGroups();
+        }
+        input.masterTasks().forEach(this::report);
+    }
+
+    private void report(TaskProblem task) {
+        boolean blocking = task.problem().blocking();
+        Concern concern = new Concern(
+                blocking ? Severity.CRITICAL : Severity.WARNING,
+                task.node(),
+                OneLine.of(
+                        "is master, and its task " + task.task() + " "
+                                + task.problem().how(),
+                        2 * Concerns.MAX_ERROR_LENGTH),
+                null,
+                "Check the node's log or take a thread dump. Promote another node if the cause is on this node;"
+                        + " set slowAfter if a long duration is normal",
+                Runbook.MASTER_TASK_FAILING.anchor(),
+                Subject.ofTask(task.task(), null));
+        if (blocking) {
+            concerns.recordAvailability(task.category(), concern);
+        } else {
+            concerns.add(concern);
         }
     }
 

@@ -1,6 +1,8 @@
 package org.hatask.internal.actuator;
 
+import java.util.EnumSet;
 import java.util.Locale;
+import java.util.Set;
 
 /**
  * The sections of docs/operations.md that describe the remedy for a {@link HaReport.Concern}. Each name must match the
@@ -9,12 +11,15 @@ import java.util.Locale;
 enum Runbook {
     NO_MASTER,
     GROUP_WITHOUT_MASTER,
+    MASTER_TASK_FAILING,
     NO_NODE_FOR_TASKS,
     MISSING_LABEL,
     CALLS_WITHOUT_LINK,
     DURABLE_STORE_SILENT,
     STORE_WENT_BACK,
     OLD_TRANSACTION,
+    TASKS_STALLED,
+    SCHEDULE_STALLED,
     TASKS_FAILED,
     FAILED_AFTER_COMMIT,
     KEY_HALTED,
@@ -38,6 +43,25 @@ enum Runbook {
     COMPONENT_NOT_RUNNING,
     STANDBY_FAILED,
     ENGINE_FAILED;
+
+    /** The concerns which state that some work waits or fails, so that the summary must not say that all tasks can run. */
+    private static final Set<Runbook> HOLDING_UP_WORK = EnumSet.of(
+            MASTER_TASK_FAILING,
+            TASKS_STALLED,
+            SCHEDULE_STALLED,
+            KEY_HALTED,
+            BATCH_STUCK,
+            DURABLE_TASKS_PAUSED,
+            DURABLE_TASKS_WITHOUT_NODE,
+            DURABLE_TASKS_WITHOUT_KEY,
+            ROWS_QUARANTINED,
+            TASK_OVERDUE,
+            COMPONENT_FAILED,
+            COMPONENT_NOT_RUNNING);
+
+    static boolean holdsUpWork(HaReport.Concern concern) {
+        return HOLDING_UP_WORK.stream().anyMatch(runbook -> runbook.anchor().equals(concern.runbook()));
+    }
 
     /** Returns the anchor of the heading, such as {@code no-master}. */
     String anchor() {

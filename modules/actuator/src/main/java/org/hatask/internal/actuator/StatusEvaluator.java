@@ -40,6 +40,9 @@ final class StatusEvaluator {
             new DurableConcerns(input, concerns).check(input.durable());
         }
         nodes.checkNodes();
+        if (input.engineFailure() != null) {
+            concerns.canRun().replaceAll((category, runnable) -> false); // The view of this node is no longer updated.
+        }
         List<Concern> all = concerns.all();
         all.addAll(new ComponentReporter(input).concerns());
         LinkConcerns.addTo(all, input.linkProblems());
@@ -74,10 +77,16 @@ final class StatusEvaluator {
         String waiting = input.storedRolesWithoutNode().stream().map(Role::name).collect(Collectors.joining(" and "));
         boolean callsFail =
                 input.blockedCalls() != null || input.linkProblems().stream().anyMatch(LinkProblem::onlyOwnCalls);
-        return (waiting.isEmpty()
-                        ? "All tasks can run"
-                        : "Durable or scheduled " + waiting + " tasks wait for a node, other tasks can run")
-                + (callsFail ? ", but some direct calls from this node fail" : "");
+        if (!waiting.isEmpty()) {
+            return "Durable or scheduled " + waiting + " tasks wait for a node, other tasks can run"
+                    + (callsFail ? ", but some direct calls from this node fail" : "");
+        }
+        if (concerns.all().stream().anyMatch(Runbook::holdsUpWork)) {
+            return "Some work waits or fails, other tasks can run";
+        }
+        return callsFail
+                ? "The cluster can run all tasks, but some direct calls from this node fail"
+                : "All tasks can run";
     }
 
     private String formatCategories(boolean runnable) {

@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param master the master, or null. During a coordination outage, this is the last known master
  * @param masterless the current period without a master, or null
  * @param manualElection whether an operator chooses the master
+ * @param masterTasks the problems of {@code MASTER} tasks on their current masters
  * @param components the {@code @MasterOnly} beans by node id. Their state is unknown on the nodes that were not polled
  * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
  * @param storedRoles the roles of the application's durable and scheduled tasks
@@ -43,6 +44,7 @@ record StatusInput(
         CoordinationStatus coordination,
         HaReport.FailureDetectionInfo failureDetection,
         @Nullable StandbyStatus standby,
+        List<MasterConcerns.TaskProblem> masterTasks,
         Map<String, List<NodeStatistics.ComponentOnNode>> components,
         Set<Role> roles,
         Set<Role> storedRoles,

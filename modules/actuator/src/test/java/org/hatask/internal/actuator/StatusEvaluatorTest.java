@@ -22,6 +22,7 @@ import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.durable.admin.DurableStatus;
+import org.hatask.internal.durable.admin.Standstill;
 import org.hatask.internal.durable.admin.UnrunnableTasks;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
@@ -50,9 +51,23 @@ class StatusEvaluatorTest {
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable = new DurableStatus(
-            null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null, List.of());
+            null,
+            null,
+            Map.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            List.of(),
+            0,
+            0,
+            null,
+            List.of(),
+            Standstill.NONE,
+            List.of());
 
     private Map<String, Integer> leads = Map.of();
+    private List<MasterConcerns.TaskProblem> masterTasks = List.of();
     private Set<Role> storedRoles = Set.of();
     private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
 
@@ -71,6 +86,7 @@ class StatusEvaluatorTest {
                                 Connectivity.valueOf(connection), NOON, connectString, Duration.ofSeconds(6), null),
                         failureDetection,
                         null,
+                        masterTasks,
                         components,
                         Set.of(Role.MASTER, Role.ANY),
                         storedRoles,
@@ -320,6 +336,8 @@ class StatusEvaluatorTest {
                 0,
                 0,
                 null,
+                List.of(),
+                Standstill.NONE,
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -337,7 +355,19 @@ class StatusEvaluatorTest {
         for (int seconds : List.of(29, 30)) {
             CleanupBlocker blocker = new CleanupBlocker("the session with pid 7", Duration.ofSeconds(seconds), 50_000);
             durable = new DurableStatus(
-                    null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker,
+                    null,
+                    null,
+                    Map.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    List.of(),
+                    0,
+                    0,
+                    blocker,
+                    List.of(),
+                    Standstill.NONE,
                     List.of());
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
@@ -361,11 +391,14 @@ class StatusEvaluatorTest {
                 0,
                 0,
                 null,
+                List.of(),
+                Standstill.NONE,
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
 
         assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
+        assertThat(status.summary()).isEqualTo("Some work waits or fails, other tasks can run");
         assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
                         "Durable tasks desk.confirm are paused; waiting: 300",
@@ -446,6 +479,8 @@ class StatusEvaluatorTest {
                         0,
                         0,
                         null,
+                        List.of(),
+                        Standstill.NONE,
                         List.of());
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);

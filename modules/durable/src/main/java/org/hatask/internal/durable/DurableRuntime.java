@@ -2,10 +2,12 @@ package org.hatask.internal.durable;
 
 import java.time.Clock;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -16,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.definition.TaskRegistry;
@@ -23,6 +26,7 @@ import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.admin.BacklogMonitor;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.LongRunDetector;
+import org.hatask.internal.durable.admin.StandstillDetector;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.claim.TaskSignals;
@@ -34,8 +38,10 @@ import org.hatask.internal.durable.flow.Successors;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.schedule.ScheduleRuntime;
 import org.hatask.internal.durable.schedule.SchedulingNode;
+import org.hatask.internal.durable.schedule.StalledSchedules;
 import org.hatask.internal.durable.submit.FailureHandlers;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.worker.AwaitedTasks;
@@ -90,6 +96,8 @@ final class DurableRuntime {
     private final ScheduledExecutorService housekeeping;
     private final ActivityRecorder activity;
     private final LongRunDetector longRuns;
+    private final StandstillDetector standstills;
+    private final StalledSchedules stalledSchedules;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
@@ -159,6 +167,8 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, registry, dependencies.mastership(), activity);
 
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
+        standstills = new StandstillDetector(store, registry, cluster::view, dependencies.verdict(), limits);
+        stalledSchedules = new StalledSchedules(store);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -171,8 +181,10 @@ final class DurableRuntime {
         signalledResultsJob = new PeriodicJob("read signalled results", results::readSignalled, polling, storeMonitor);
         dependencies.links().setSignalListener(this::onSignal);
         new PeriodicJob("poll awaited results", results::poll, polling, storeMonitor).scheduleEvery(POLL_INTERVAL);
-        new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor)
+        new PeriodicJob("count blocked tasks", () -> checkBacklog(manager.haltedKeys()), polling, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);
+        new PeriodicJob("find stalled schedules", stalledSchedules::check, polling, storeMonitor)
+                .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("find stuck batches", batches::refreshStuck, polling, storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
@@ -221,6 +233,18 @@ final class DurableRuntime {
             results.readSignalled();
         }
         return awaited.register(taskId, result);
+    }
+
+    private void checkBacklog(List<HaltedKeys> halted) {
+        try {
+            List<WaitingTasks> waiting = backlog.refresh();
+            Set<String> haltedNames = halted.stream().map(HaltedKeys::task).collect(Collectors.toSet());
+            standstills.check(
+                    new StandstillDetector.Backlog(waiting, backlog.blockedNames(), haltedNames), worker.status());
+        } catch (RuntimeException e) {
+            standstills.onUnreadableBacklog(worker.status(), Instant.now());
+            throw e;
+        }
     }
 
     private void wakeWorker() {
@@ -284,7 +308,9 @@ final class DurableRuntime {
                 backlog.withoutKey(),
                 backlog.quarantined(),
                 storeMonitor.cleanupBlocker(),
-                worker.runner().failuresAfterCommit().recent());
+                worker.runner().failuresAfterCommit().recent(),
+                standstills.standstill(),
+                stalledSchedules.found());
     }
 
     void finish() {

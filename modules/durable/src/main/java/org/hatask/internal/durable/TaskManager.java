@@ -25,6 +25,7 @@ import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.FailureCache;
 import org.hatask.internal.durable.admin.LongRunDetector;
 import org.hatask.internal.durable.admin.RequestQueue;
+import org.hatask.internal.durable.admin.StalledSchedule;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.admin.TaskFilter;
 import org.hatask.internal.durable.admin.TaskPage;
@@ -537,18 +538,18 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         return BacklogMonitor.dueCounts(store().waiting());
     }
 
-    /** Returns the cached status of durable tasks; null if the manager is not running and no run has failed or takes long. */
+    /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
     public @Nullable DurableStatus status() {
         List<TaskFailures> failed = failures();
         List<LongRunDetector.LongRun> longRuns =
                 coordinated.map(CoordinatedScheduler::longRuns).orElse(List.of());
+        List<StalledSchedule> stalled =
+                coordinated.map(CoordinatedScheduler::stalled).orElse(List.of());
         return runtime.map(current -> current.status(failed, haltedKeys()))
                 .orElse(
-                        failed.isEmpty() && longRuns.isEmpty()
+                        failed.isEmpty() && longRuns.isEmpty() && stalled.isEmpty()
                                 ? null
-                                : new DurableStatus(
-                                        null, null, Map.of(), List.of(), longRuns, failed, List.of(), List.of(), 0, 0,
-                                        null, List.of()));
+                                : DurableStatus.withoutStore(longRuns, failed, stalled));
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Mastership;
@@ -70,6 +71,12 @@ public final class BacklogMonitor {
         return unrunnable;
     }
 
+    /** Returns the names whose tasks are paused, or that no node can execute. */
+    public Set<String> blockedNames() {
+        return Stream.concat(pausedNames.stream(), unrunnable.stream().map(UnrunnableTasks::task))
+                .collect(Collectors.toSet());
+    }
+
     /** Returns how many unfinished tasks this node has no encryption key for. */
     public long withoutKey() {
         return tasksWithoutEncryptionKey;
@@ -80,7 +87,8 @@ public final class BacklogMonitor {
         return quarantined;
     }
 
-    public synchronized void refresh() {
+    /** Reads the store, and returns the counts of the waiting tasks. */
+    public synchronized List<WaitingTasks> refresh() {
         tasksWithoutEncryptionKey = store.withoutKey();
         quarantined = store.countQuarantined();
         Set<String> pausedInStore = store.paused();
@@ -97,6 +105,7 @@ public final class BacklogMonitor {
         } else {
             loggedNames.clear();
         }
+        return waiting;
     }
 
     /** Reads the tasks whose name no member has, or whose values no member can read, sorted by name. */

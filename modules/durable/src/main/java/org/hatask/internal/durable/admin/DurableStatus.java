@@ -25,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * @param quarantined a lower bound of the number of corrupt tasks and schedules
  * @param cleanupBlocker the old snapshot that slows down the task store; null if there is none
  * @param failuresAfterCommit the recent exceptions of tasks on this node whose success had already committed
+ * @param standstill the due tasks that nothing starts
+ * @param stalledSchedules some of the schedules whose times pass without a run
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,
@@ -38,4 +40,29 @@ public record DurableStatus(
         long withoutKey,
         long quarantined,
         @Nullable CleanupBlocker cleanupBlocker,
-        List<FailuresAfterCommit.Failure> failuresAfterCommit) {}
+        List<FailuresAfterCommit.Failure> failuresAfterCommit,
+        Standstill standstill,
+        List<StalledSchedule> stalledSchedules) {
+
+    /** Returns the status of a node that has schedules, but no task store. */
+    public static DurableStatus withoutStore(
+            List<LongRunDetector.LongRun> longRuns,
+            List<TaskFailures> failures,
+            List<StalledSchedule> stalledSchedules) {
+        return new DurableStatus(
+                null,
+                null,
+                Map.of(),
+                List.of(),
+                longRuns,
+                failures,
+                List.of(),
+                List.of(),
+                0,
+                0,
+                null,
+                List.of(),
+                Standstill.NONE,
+                stalledSchedules);
+    }
+}

@@ -1,9 +1,12 @@
 package org.hatask.internal.durable.claim;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -17,6 +20,7 @@ import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.hatask.BatchResult;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -99,6 +103,8 @@ public final class TaskWorker {
     private final PeriodicJob tickJob;
     private final PeriodicJob shutdownJob;
     private final AtomicBoolean finished = new AtomicBoolean();
+
+    private volatile WorkerStatus.@Nullable ClaimFailure claimFailure;
 
     /** Owned by the poller's thread. */
     private int roundsToSkip;
@@ -184,6 +190,14 @@ public final class TaskWorker {
         return runner;
     }
 
+    public WorkerStatus status() {
+        Set<String> namesWithFreeSlot = registry.all().stream()
+                .map(TaskDefinition::name)
+                .filter(this::hasSlot)
+                .collect(Collectors.toSet());
+        return new WorkerStatus(namesWithFreeSlot, claimedTasks.overdueNames(), claimFailure);
+    }
+
     /** Returns whether this node claims the tasks with this name or former name when it has a free slot. */
     boolean mayClaim(String task, ClusterView view) {
         return lease.isHeld() && poller.executableTasks(view).containsKey(registry.currentName(task));
@@ -261,7 +275,12 @@ public final class TaskWorker {
                     && poller.claimDue(name -> registry.find(name).ifPresent(unclaimed::remove))) {
                 pollJob.runSoon();
             }
+            claimFailure = null;
         } catch (RuntimeException e) {
+            WorkerStatus.ClaimFailure earlier = claimFailure;
+            claimFailure = new WorkerStatus.ClaimFailure(
+                    earlier == null ? Instant.now() : earlier.since(),
+                    Objects.requireNonNullElse(e.getMessage(), e.toString()));
             reconciler.requireConfirmation();
             roundsToSkip = 0; // The store may still be executing the claim.
             throw e;

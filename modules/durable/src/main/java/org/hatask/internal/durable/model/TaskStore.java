@@ -189,6 +189,12 @@ public interface TaskStore extends AutoCloseable {
      */
     List<WaitingTasks> waiting();
 
+    /**
+     * Returns the {@linkplain TaskRecord#summary summary} of the first task in the order of priority and due time, among the due tasks of
+     * this name that this node can decrypt. Ignores limits and pauses.
+     */
+    Optional<TaskRecord> firstDue(String taskName);
+
     /** Returns the groups of the {@linkplain TaskRecord#isUnreadable unreadable} tasks, in any order. */
     List<UnreadableGroup> unreadableGroups();
 

@@ -28,6 +28,8 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.admin.LongRunDetector;
+import org.hatask.internal.durable.admin.StalledSchedule;
+import org.hatask.internal.durable.admin.Standstill;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.execute.Attempt;
@@ -281,6 +283,22 @@ public final class CoordinatedScheduler implements AutoCloseable {
             }
         }
         return found;
+    }
+
+    /** Returns the schedules whose run keeps failing or does not start, without reading the store. */
+    public List<StalledSchedule> stalled() {
+        Instant now = clock.instant();
+        List<StalledSchedule> stalled = new ArrayList<>();
+        lastRead.forEach((task, schedule) -> {
+            Timetable times = schedule.timetable();
+            int failures = schedule.run() == null ? 0 : schedule.run().failures();
+            if (times != null
+                    && (schedule.dueAt().isBefore(now.minus(Standstill.PATIENCE))
+                            || StalledSchedules.keepsFailing(times, failures, schedule.owner() != null, now))) {
+                stalled.add(new StalledSchedule(task, "", times.next(), failures, null));
+            }
+        });
+        return stalled;
     }
 
     private Partition partition(TaskDefinition task) {

@@ -138,6 +138,15 @@ public record Timetable(
         return passed;
     }
 
+    /** Returns whether three later times have passed, or would have passed if the run for {@code next} had finished at once. */
+    boolean isFarBehind(Instant now) {
+        Timetable remaining = this;
+        for (int i = 0; i < 3 && !remaining.next.isAfter(now); i++) {
+            remaining = remaining.advance(remaining.next, remaining.next);
+        }
+        return !remaining.next.isAfter(now);
+    }
+
     /** Drops the times of the former timings that have passed since their replacement, so that a change back does not catch up on them. */
     Timetable withoutReplacedTimes(Instant now) {
         return former != null && !former.hasTimesLeft() && !former.next().isAfter(now) ? continueAt(next) : this;

@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.internal.definition.NodeConcurrency;
@@ -222,6 +223,11 @@ public final class ClaimedTasks {
     synchronized void freeKeptSlot(ClaimedTask claimed) {
         overdue.remove(claimed);
         slotsOf(claimed.task().name()).release(claimed.task().name());
+    }
+
+    /** Returns the names of the tasks whose method has kept its slot after its attempt. */
+    public synchronized Set<String> overdueNames() {
+        return overdue.stream().map(claimed -> claimed.task().name()).collect(Collectors.toSet());
     }
 
     /** Marks the matching waiting tasks as finishing and returns them. The caller must release them. */

@@ -552,6 +552,11 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
+    public Optional<TaskRecord> firstDue(String taskName) {
+        return queries.firstDue(taskName);
+    }
+
+    @Override
     public List<UnreadableGroup> unreadableGroups() {
         return queries.unreadableGroups();
     }

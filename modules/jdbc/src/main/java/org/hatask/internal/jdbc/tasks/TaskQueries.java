@@ -113,6 +113,12 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             SELECT MIN(due_at) AS oldest, {now} AS clock FROM (%s) q WHERE NOT outdated HAVING COUNT(*) > 0
             """.formatted(START_OF_QUEUE.in(d).formatted("due_at, {outdated} AS outdated", DUE)));
 
+    private static final Sql FIRST_DUE =
+            new Sql(d -> "SELECT id FROM (%s) q WHERE startable ORDER BY due_at, id LIMIT 1"
+                    .formatted(START_OF_QUEUE
+                            .in(d)
+                            .formatted("id, due_at, (NOT {outdated} AND {decryptable}) AS startable", DUE)));
+
     /** With equal bounds in a BETWEEN, MariaDB would sort the whole group. */
     private static final Sql UNREADABLE =
             new Sql(d -> d.first(":atMost", """
@@ -230,6 +236,20 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
             }
         }
         return WaitingTasks.sum(byName.values().stream().flatMap(List::stream));
+    }
+
+    Optional<TaskRecord> firstDue(String task) {
+        return queues(List.of(task)).stream()
+                .sorted(Comparator.comparingInt(DueQueues.Head::priority)
+                        .reversed()
+                        .thenComparing(DueQueues.Head::dueAt))
+                .map(queue -> connections.query(
+                        FIRST_DUE.in(connections),
+                        parameters(queue, JdbcClaim.MAX_SKIPPED),
+                        row -> row.getString("id")))
+                .filter(ids -> !ids.isEmpty())
+                .findFirst()
+                .flatMap(ids -> quarantine.find(ids, false).stream().findFirst());
     }
 
     List<UnreadableGroup> unreadableGroups() {

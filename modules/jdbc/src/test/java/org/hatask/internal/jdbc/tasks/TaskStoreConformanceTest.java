@@ -1087,6 +1087,8 @@ public abstract class TaskStoreConformanceTest {
         submitDue("mail", 1, -60, null);
         assertThat(store.waiting())
                 .containsExactlyInAnyOrder(new WaitingTasks("mail", 7, 5), new WaitingTasks("bill", 2, 2));
+        assertThat(store.firstDue("mail")).map(TaskRecord::id).contains(expected.get(1));
+        assertThat(store.firstDue("unknown")).isEmpty();
 
         assertThat(claimIds(request("w.1", ALL, 2))).isEqualTo(expected.subList(0, 2));
         assertThat(claimIds(request("w.1", ALL, 1))).isEqualTo(expected.subList(2, 3));

@@ -1,0 +1,19 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Instant;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A schedule whose times pass without a run.
+ *
+ * @param id the id of the schedule; empty for {@code @Scheduled}
+ * @param since the first scheduled time that has no finished run
+ * @param failures how often the run for that time has failed; 0 if the run does not start
+ * @param error the last error of that run, or null
+ */
+public record StalledSchedule(
+        String task,
+        String id,
+        Instant since,
+        int failures,
+        @Nullable String error) {}

@@ -1,0 +1,32 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Duration;
+import java.util.List;
+import org.hatask.internal.durable.claim.WorkerStatus;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The due tasks that nothing starts, although the user has given no reason to wait.
+ *
+ * @param tasks one entry for each name that stands still; may be empty if the tasks cannot even be read
+ * @param total whether no stored task can start
+ * @param claimFailure null unless this node's last claim has failed
+ */
+public record Standstill(List<StalledTasks> tasks, boolean total, WorkerStatus.@Nullable ClaimFailure claimFailure) {
+
+    public static final Standstill NONE = new Standstill(List.of(), false, null);
+
+    /** How long due work may stand still before the status reports it. With the interval of the checks, this is less than a minute. */
+    public static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    /**
+     * The due tasks of one name.
+     *
+     * @param count the number of these tasks. Counting stops at {@link TaskCounts#CAP}
+     * @param first the summary of the task that should start next
+     * @param slotsOverdue whether methods on this node hold slots of this name after their timeout
+     */
+    public record StalledTasks(long count, TaskRecord first, boolean slotsOverdue) {}
+}

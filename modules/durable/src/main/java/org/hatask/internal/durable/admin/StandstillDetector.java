@@ -1,0 +1,162 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.hatask.TaskState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.Rate;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.durable.claim.WorkerStatus;
+import org.hatask.internal.durable.flow.ClusterLimits;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.worker.EligibleNodes;
+import org.hatask.internal.health.Verdict;
+import org.hatask.internal.text.Durations;
+
+/**
+ * Finds due tasks that nothing starts, whatever the cause. Each check reads the first due task of each name. The name <em>stands still</em>
+ * if the same task has been first for {@link Standstill#PATIENCE}, and no check has found a reason to wait. The reasons are full slots, a
+ * limit and an order. An attempt that has outlasted its timeout is no reason.
+ *
+ * <p>Every node checks the whole cluster, but has only the number of its own slots. So another node counts as full while it runs any task.
+ *
+ * <p>One thread calls {@link #check} and owns the state; any thread may read the result.
+ */
+public final class StandstillDetector {
+
+    private final TaskStore store;
+    private final TaskRegistry registry;
+    private final Supplier<ClusterView> view;
+    private final Verdict verdict;
+    private final ClusterLimits limits;
+    private final RecentProgress progress = new RecentProgress();
+
+    /** When a check first found each attempt waiting without a reason. */
+    private Map<NextAttempt, Instant> waitingSince = Map.of();
+
+    private volatile Standstill standstill = Standstill.NONE;
+
+    private record NextAttempt(String taskId, int attemptsSoFar) {}
+
+    /**
+     * The facts that other components have already read.
+     *
+     * @param waiting the counts of all names
+     * @param reported the names that are paused or have no node, which have concerns of their own
+     * @param halted the ordered names that have a halted key
+     */
+    public record Backlog(List<WaitingTasks> waiting, Set<String> reported, Set<String> halted) {}
+
+    public StandstillDetector(
+            TaskStore store, TaskRegistry registry, Supplier<ClusterView> view, Verdict verdict, ClusterLimits limits) {
+        this.store = store;
+        this.registry = registry;
+        this.view = view;
+        this.verdict = verdict;
+        this.limits = limits;
+    }
+
+    /** Returns the result of the last check. */
+    public Standstill standstill() {
+        return standstill;
+    }
+
+    /** Checks the names that have due tasks. Sends no statement if there are none. */
+    public void check(Backlog backlog, WorkerStatus worker) {
+        Map<String, Long> dueCounts = BacklogMonitor.dueCounts(backlog.waiting());
+        List<TaskRecord> firstTasks = dueCounts.keySet().stream()
+                .filter(name -> !backlog.reported().contains(name)
+                        && registry.find(name).isPresent())
+                .sorted()
+                .flatMap(name -> store.firstDue(name).stream())
+                .toList();
+        if (firstTasks.isEmpty()) {
+            waitingSince = Map.of();
+            standstill = Standstill.NONE;
+            return;
+        }
+        Instant now = store.now();
+        List<TaskRecord> running = store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX));
+        progress.refresh(store, running, now);
+        WaitReasons reasons = new WaitReasons(registry, backlog, worker, running, now);
+        Map<NextAttempt, Instant> stillWaiting = new HashMap<>();
+        List<Standstill.StalledTasks> stalled = new ArrayList<>();
+        for (TaskRecord first : firstTasks) {
+            TaskDefinition task = registry.find(first.task()).orElseThrow();
+            List<TaskLimit> taskLimits = ClusterLimits.applyingTo(task.names(), limits.effective());
+            if (worker.claimFailure() == null
+                    && reasons.explain(
+                            first, taskLimits, nodesFor(task), view.get().self())) {
+                continue;
+            }
+            NextAttempt next = new NextAttempt(first.id(), first.attempt());
+            Instant since = waitingSince.getOrDefault(next, now);
+            stillWaiting.put(next, since);
+            if (standsStill(first, taskLimits, since, now)) {
+                stalled.add(new Standstill.StalledTasks(
+                        dueCounts.getOrDefault(first.task(), 1L),
+                        first,
+                        worker.namesWithOverdueSlot().contains(task.name())));
+            }
+        }
+        waitingSince = stillWaiting;
+        standstill = new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure());
+    }
+
+    /** Reports a total standstill if the tasks cannot be read, and claims have failed for long. */
+    public void onUnreadableBacklog(WorkerStatus worker, Instant now) {
+        WorkerStatus.ClaimFailure failure = worker.claimFailure();
+        if (failure != null && !failure.since().plus(Standstill.PATIENCE).isAfter(now)) {
+            standstill = new Standstill(List.of(), true, failure);
+        }
+    }
+
+    /** Returns the members that should claim the task. A bad node is expected to leave the task to the others. */
+    private List<Node> nodesFor(TaskDefinition task) {
+        List<Node> eligible =
+                EligibleNodes.all(view.get(), task).filter(Node::hasTaskStore).toList();
+        return eligible.stream()
+                .filter(node -> verdict.ask(node, task, eligible.stream()) == Verdict.Answer.RUN)
+                .toList();
+    }
+
+    /** A task with a key or a limit takes turns with other keys and names. So the progress of any of them counts. */
+    private boolean standsStill(TaskRecord first, List<TaskLimit> taskLimits, Instant since, Instant now) {
+        Set<String> takingTurns = new HashSet<>(first.flow().key() == null ? Set.of() : Set.of(first.task()));
+        Duration longestInterval = Duration.ZERO;
+        for (TaskLimit limit : taskLimits) {
+            takingTurns.addAll(limit.tasks());
+            Rate rate = limit.rate();
+            longestInterval = rate == null ? longestInterval : Durations.max(longestInterval, rate.interval());
+        }
+        Instant threshold = now.minus(Standstill.PATIENCE).minus(longestInterval);
+        return !since.isAfter(threshold) && !progress.hasProgressAfter(threshold, takingTurns);
+    }
+
+    /** One stalled name alone shows nothing about the names that have no due task, unless claims fail. */
+    private boolean isTotal(List<Standstill.StalledTasks> stalled, WorkerStatus worker, Instant now) {
+        List<String> names = registry.all().stream()
+                .filter(TaskDefinition::isStored)
+                .map(TaskDefinition::name)
+                .toList();
+        long stalledWithNode = stalled.stream()
+                .filter(tasks -> !nodesFor(registry.find(tasks.first().task()).orElseThrow())
+                        .isEmpty())
+                .count();
+        return stalledWithNode >= (worker.claimFailure() != null || names.size() == 1 ? 1 : 2)
+                && !progress.hasProgressAfter(now.minus(Standstill.PATIENCE), names);
+    }
+}

@@ -1,0 +1,87 @@
+package org.hatask.internal.durable.admin;
+
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Objects;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.durable.claim.WorkerStatus;
+import org.hatask.internal.durable.model.TaskCounts;
+import org.hatask.internal.durable.model.TaskQuery;
+import org.hatask.internal.durable.model.TaskRecord;
+
+/** Finds the reasons for which a due task may wait without being reported. Each instance serves one check of {@link StandstillDetector}. */
+final class WaitReasons {
+
+    private final TaskRegistry registry;
+    private final StandstillDetector.Backlog backlog;
+    private final WorkerStatus worker;
+    private final boolean hasAllRunning;
+
+    /** The attempts that run within their timeout. */
+    private final List<TaskRecord> running;
+
+    /** @param firstPage one page of the running tasks */
+    WaitReasons(
+            TaskRegistry registry,
+            StandstillDetector.Backlog backlog,
+            WorkerStatus worker,
+            List<TaskRecord> firstPage,
+            Instant now) {
+        this.registry = registry;
+        this.backlog = backlog;
+        this.worker = worker;
+        hasAllRunning = firstPage.size() < TaskQuery.MAX;
+        running = firstPage.stream()
+                .filter(attempt -> registry.find(attempt.task())
+                        .filter(task -> attempt.startedAt()
+                                .plus(task.runLimits().timeout())
+                                .isBefore(now))
+                        .isEmpty())
+                .toList();
+    }
+
+    /**
+     * Returns whether the task has a reason to wait.
+     *
+     * @param nodes the members that should claim the task
+     */
+    boolean explain(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
+        return !hasAllRunning
+                || (!nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self)))
+                || running.stream()
+                        .anyMatch(other -> other.id().equals(task.flow().predecessor()))
+                || limits.stream().anyMatch(limit -> isReached(limit, task) || mayWaitForEarlierTask(limit));
+    }
+
+    private boolean isFull(Node node, TaskRecord task, Node self) {
+        String name = registry.currentName(task.task());
+        boolean hasRoom = node.isSameProcessAs(self)
+                && (worker.namesWithFreeSlot().contains(name)
+                        || worker.namesWithOverdueSlot().contains(name));
+        return !hasRoom && running.stream().anyMatch(other -> node.id().equals(other.lastNode()));
+    }
+
+    private boolean isReached(TaskLimit limit, TaskRecord task) {
+        List<TaskRecord> underLimit = running.stream()
+                .filter(other -> limit.tasks().contains(other.task()))
+                .toList();
+        long ofSameKey = underLimit.stream()
+                .filter(other -> Objects.equals(other.flow().key(), task.flow().key()))
+                .count();
+        return (limit.ordered() && ofSameKey > 0)
+                || (limit.concurrency() > 0 && (limit.perKey() ? ofSameKey : underLimit.size()) >= limit.concurrency());
+    }
+
+    /** Does not compare keys, which would need to read the backlog. */
+    private boolean mayWaitForEarlierTask(TaskLimit limit) {
+        return limit.ordered()
+                && (!Collections.disjoint(limit.tasks(), backlog.halted())
+                        || !Collections.disjoint(limit.tasks(), backlog.reported())
+                        || backlog.waiting().stream()
+                                .filter(tasks -> limit.tasks().contains(tasks.task()))
+                                .anyMatch(tasks -> tasks.due() < tasks.count() || tasks.count() >= TaskCounts.CAP));
+    }
+}

@@ -1,0 +1,79 @@
+package org.hatask.internal.durable.schedule;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.internal.durable.admin.StalledSchedule;
+import org.hatask.internal.durable.admin.Standstill;
+import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+
+/**
+ * Finds the stored schedules whose times pass without a run: the run keeps failing, or nothing submits the next run. A check reads one page
+ * of the due schedules, and one of those that have a run. One thread calls {@link #check}; any thread may read the result.
+ */
+public final class StalledSchedules {
+
+    private static final int PAGE_SIZE = 100;
+
+    private final TaskStore store;
+
+    /** The versions in the last check. Among thousands of due schedules, a late one is stalled only if it stays on the first page. */
+    private Map<Schedule.Key, Long> versions = Map.of();
+
+    private volatile List<StalledSchedule> found = List.of();
+
+    public StalledSchedules(TaskStore store) {
+        this.store = store;
+    }
+
+    /** Returns whether a run fails so that its schedule misses several times. One failure before a long attempt is not enough. */
+    static boolean keepsFailing(Timetable timetable, int failures, boolean isRunning, Instant now) {
+        return failures > (isRunning ? 1 : 0) && timetable.isFarBehind(now);
+    }
+
+    /** Returns the result of the last check, at most one schedule for each task. */
+    public List<StalledSchedule> found() {
+        return found;
+    }
+
+    public void check() {
+        Instant now = store.now();
+        Instant threshold = now.minus(Standstill.PATIENCE);
+        List<Schedule> page = store.schedules().poll(threshold, "", PAGE_SIZE);
+        Map<String, TaskRecord> runs = store
+                .summaries(page.stream()
+                        .flatMap(schedule -> Stream.ofNullable(schedule.run()))
+                        .map(Schedule.CurrentRun::id)
+                        .toList())
+                .stream()
+                .collect(Collectors.toMap(TaskRecord::id, run -> run));
+        Map<String, StalledSchedule> byTask = new TreeMap<>();
+        Map<Schedule.Key, Long> seen = new HashMap<>();
+        for (Schedule schedule : page) {
+            Schedule.Key key = schedule.key();
+            Instant next = schedule.timetable().next();
+            TaskRecord run =
+                    schedule.run() == null ? null : runs.get(schedule.run().id());
+            Instant idleSince = run == null ? schedule.dueAt() : run.endedAt();
+            if (idleSince != null && !idleSince.isAfter(threshold)) {
+                seen.put(key, schedule.version());
+                if (Objects.equals(versions.get(key), schedule.version())) {
+                    byTask.putIfAbsent(key.task(), new StalledSchedule(key.task(), key.id(), next, 0, null));
+                }
+            } else if (run != null
+                    && run.state().isOpen()
+                    && keepsFailing(schedule.timetable(), run.failures(), !run.isWaiting(), now)) {
+                byTask.putIfAbsent(
+                        key.task(), new StalledSchedule(key.task(), key.id(), next, run.failures(), run.lastError()));
+            }
+        }
+        versions = seen;
+        found = List.copyOf(byTask.values());
+    }
+}

@@ -1,0 +1,186 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.hatask.internal.actuator.HaEndpoint;
+import org.hatask.internal.actuator.HaReport;
+import org.hatask.internal.actuator.HaReport.StatusLevel;
+import org.hatask.internal.actuator.HaReport.TaskCategory;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.support.Extended;
+import org.hatask.support.Proof;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Profile;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.stereotype.Component;
+
+/** Tests that the status of every node shows work that stands still or keeps failing. All settings have their defaults. */
+@HaClusterTest(
+        nodes = 0,
+        classes = StandstillTest.Application.class,
+        properties = "management.endpoints.web.exposure.include=ha")
+@Timeout(300)
+class StandstillTest {
+
+    private static final Duration GENEROUS = Duration.ofMinutes(2);
+    private static volatile CompletableFuture<Void> repaired;
+
+    private HaTestCluster cluster;
+
+    @Component("desk")
+    static class Desk {
+        @HaTask(role = Role.MASTER)
+        public CompletableFuture<Void> settle() throws InterruptedException, ExecutionException {
+            return CompletableFuture.completedFuture(repaired.get());
+        }
+
+        @HaTask(role = Role.MASTER)
+        public CompletableFuture<Void> book() {
+            failUntilRepaired();
+            return CompletableFuture.completedFuture(null);
+        }
+    }
+
+    @Component("jobs")
+    @Profile("durable")
+    static class Jobs {
+        @HaTask(delivery = Delivery.DURABLE)
+        public void mail() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void idle() {}
+
+        @Scheduled(fixedRate = 1000)
+        @HaTask
+        public void poll() {}
+    }
+
+    @Profile("failing")
+    static class Sync {
+        @Scheduled(fixedDelay = 200)
+        @HaTask(name = "sync", retry = @Retry(maxAttempts = 1000, delay = "100ms", maxDelay = "1s"))
+        public void run() {
+            failUntilRepaired();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @EnableScheduling
+    @Boot.ImportDataSource
+    @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
+    @Import({Desk.class, Jobs.class, Sync.class})
+    static class Application {}
+
+    private static void failUntilRepaired() {
+        if (!repaired.isDone()) {
+            throw new IllegalStateException("partner is down");
+        }
+    }
+
+    @BeforeEach
+    void reset(HaTestCluster started) {
+        cluster = started;
+        repaired = new CompletableFuture<>();
+    }
+
+    @AfterEach
+    void repair() {
+        repaired.complete(null);
+    }
+
+    private void startTwoNodes(String... properties) {
+        cluster.add("n1", properties);
+        cluster.master();
+        cluster.add("n2", properties);
+    }
+
+    private void awaitStatusOfBothNodes(Consumer<HaReport.ClusterStatus> expectation) {
+        for (String node : List.of("n1", "n2")) {
+            await().atMost(GENEROUS)
+                    .untilAsserted(() -> expectation.accept(
+                            cluster.node(node).bean(HaEndpoint.class).report().status()));
+        }
+    }
+
+    private static void assertConcern(HaReport.ClusterStatus status, String... parts) {
+        assertThat(status.concerns())
+                .anySatisfy(concern -> assertThat(concern.text()).contains(parts));
+        assertThat(status.summary()).doesNotContain("All tasks can run");
+    }
+
+    @Test
+    @Proof
+    void rejectedClaimsASchedulerThatCannotWriteAndHangingMasterCallsAreOutagesUntilTheyEnd() throws Exception {
+        startTwoNodes("ha.task-store.type=jdbc", "spring.profiles.active=durable");
+        JdbcTemplate jdbc = new JdbcTemplate(cluster.node("n1").bean(DataSource.class));
+        jdbc.execute(
+                "ALTER TABLE ha_task ADD CONSTRAINT no_runs CHECK (task <> 'jobs.poll' OR state <> 'PENDING') NOCHECK");
+        jdbc.execute("ALTER TABLE ha_task ADD CONSTRAINT no_claims CHECK (task <> 'jobs.mail' OR state <> 'RUNNING')");
+        for (int i = 0; i < 10; i++) {
+            cluster.node("n2").bean(Jobs.class).mail();
+            cluster.node("n2").bean(Desk.class).settle();
+        }
+
+        awaitStatusOfBothNodes(status -> {
+            assertConcern(status, "Task jobs.mail stands still; due and waiting: 10", "Claims fail");
+            assertConcern(status, "Schedule jobs.poll misses its times, because nothing starts its run");
+            assertConcern(status, "desk.settle has not returned for more than 30s");
+            assertThat(status.level()).isEqualTo(StatusLevel.OUTAGE);
+            assertThat(status.canRun())
+                    .containsEntry(TaskCategory.DURABLE, false)
+                    .containsEntry(TaskCategory.MASTER, false);
+        });
+
+        jdbc.execute("ALTER TABLE ha_task DROP CONSTRAINT no_claims");
+        jdbc.execute("ALTER TABLE ha_task DROP CONSTRAINT no_runs");
+        repair();
+        awaitStatusOfBothNodes(status -> assertThat(status.canRun()).doesNotContainValue(false));
+    }
+
+    @Test
+    @Extended
+    void aMasterTaskAndAScheduleWithoutStoreThatKeepFailingAreReportedUntilTheySucceed() {
+        startTwoNodes("spring.profiles.active=failing");
+        Desk desk = cluster.node("n2").bean(Desk.class);
+        for (int i = 0; i < 5; i++) {
+            desk.book().exceptionally(error -> null).join();
+        }
+
+        awaitStatusOfBothNodes(status -> {
+            assertConcern(status, "desk.book keeps failing with java.lang.IllegalStateException");
+            assertConcern(status, "Schedule sync misses its times, because its run keeps failing");
+            assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
+        });
+
+        repair();
+        desk.book().join();
+        awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
+    }
+
+    @Test
+    @Proof
+    void aStoredScheduleThatKeepsFailingIsReportedWithItsError() {
+        startTwoNodes("ha.task-store.type=jdbc", "spring.profiles.active=failing");
+
+        awaitStatusOfBothNodes(status -> assertConcern(status, "Schedule sync misses its times", "partner is down"));
+    }
+}
