@@ -84,6 +84,8 @@ class JavaSamplesTest {
             "org.springframework.context.event.EventListener",
             "org.springframework.context.i18n.LocaleContextHolder",
             "org.springframework.http.HttpMethod",
+            "org.springframework.http.MediaType",
+            "org.springframework.http.client.SimpleClientHttpRequestFactory",
             "org.springframework.jdbc.core.simple.JdbcClient",
             "org.springframework.scheduling.annotation.Scheduled",
             "org.springframework.security.authentication.AccountStatusUserDetailsChecker",
@@ -106,6 +108,7 @@ class JavaSamplesTest {
             "org.springframework.web.bind.annotation.*",
             "org.springframework.web.client.HttpClientErrorException",
             "org.springframework.web.client.RestClient",
+            "org.springframework.web.client.RestClientException",
             "reactor.core.publisher.Mono",
             "static org.assertj.core.api.Assertions.assertThat",
             "static org.awaitility.Awaitility.await");

@@ -137,7 +137,7 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
-    OutageLog haOutageLog(HaReporter reporter) {
-        return new OutageLog(reporter);
+    OutageLog haOutageLog(HaReporter reporter, ClusterParts parts) {
+        return new OutageLog(reporter, parts.events()::publish);
     }
 }

@@ -21,6 +21,7 @@ import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.BatchStatus;
 import org.hatask.Boot;
+import org.hatask.ConcernEvent;
 import org.hatask.Delivery;
 import org.hatask.DurableTask;
 import org.hatask.EngineAlone;
@@ -78,6 +79,7 @@ class ApiValuesTest {
             Timing timing,
             HaNode node,
             HaPartition partition,
+            ConcernEvent concern,
             MasterElectedEvent elected,
             MasterGainedEvent gained,
             MasterLostEvent lost,
@@ -154,6 +156,7 @@ class ApiValuesTest {
                 schedule.timings().get(0),
                 node,
                 HaPartition.of("books/1", "n1", 2),
+                ConcernEvent.of("c", false, ConcernEvent.Severity.WARNING, "n1", "is SICK", now, "node-sick"),
                 MasterElectedEvent.of("n1", 2, now, "start"),
                 MasterGainedEvent.of(2),
                 MasterLostEvent.of(2, "stop"),

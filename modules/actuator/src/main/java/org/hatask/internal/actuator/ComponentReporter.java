@@ -97,6 +97,7 @@ final class ComponentReporter {
         states.getOrDefault(component.name(), Map.of()).forEach((node, state) -> {
             if (state.state().equals("STUCK")) {
                 concerns.add(warning(
+                        component,
                         Runbook.COMPONENT_STUCK,
                         node,
                         "has not stopped component " + state.name() + " in time, so the component may still be working",
@@ -106,6 +107,7 @@ final class ComponentReporter {
                 // A component that fails repeatedly keeps its problem during the short runs in between.
                 // The time of a running component is that of its start, and not that of its problem.
                 concerns.add(warning(
+                        component,
                         Runbook.COMPONENT_FAILED,
                         node,
                         "has a failure in component " + state.name() + ": "
@@ -123,6 +125,7 @@ final class ComponentReporter {
                         default -> "it is " + component.state() + " on " + component.node();
                     };
             concerns.add(warning(
+                    component,
                     Runbook.COMPONENT_NOT_RUNNING,
                     null,
                     "Component " + component.name() + " runs on no node: " + reason,
@@ -133,7 +136,13 @@ final class ComponentReporter {
     }
 
     private static Concern warning(
-            Runbook runbook, @Nullable String node, String text, @Nullable Instant since, String remedy) {
-        return new Concern(HaReport.Severity.WARNING, node, text, since, remedy, runbook.anchor());
+            ComponentInfo component,
+            Runbook runbook,
+            @Nullable String node,
+            String text,
+            @Nullable Instant since,
+            String remedy) {
+        HaReport.Subject subject = new HaReport.Subject(null, null, null, null, component.name());
+        return new Concern(HaReport.Severity.WARNING, node, text, since, remedy, runbook.anchor(), subject);
     }
 }

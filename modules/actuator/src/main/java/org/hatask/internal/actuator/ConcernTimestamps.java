@@ -29,11 +29,8 @@ final class ConcernTimestamps {
                     if (concern.since() != null) {
                         return concern;
                     }
-                    // Ignore numbers, because a concern stays the same when a count in its text changes.
-                    String concernIdentity =
-                            concern.node() + " " + concern.text().replaceAll("\\d+", "");
-                    Instant since = firstSeenTimes.computeIfAbsent(
-                            concernIdentity, any -> previousTimes.getOrDefault(concernIdentity, now));
+                    Instant since =
+                            firstSeenTimes.computeIfAbsent(concern.id(), id -> previousTimes.getOrDefault(id, now));
                     return new Concern(
                             concern.severity(),
                             concern.node(),

@@ -128,7 +128,7 @@ public record HaReport(
 
     /** The severity of a concern. */
     public enum Severity {
-        /** An intended condition, such as a drained node. */
+        /** A condition that needs no action, such as a drained node. */
         INFO,
         WARNING,
         /** A problem that prevents tasks from running. */
@@ -143,7 +143,7 @@ public record HaReport(
      * @param since the start of the condition, or null
      * @param remedy what the operator can do, or null if no action is needed
      * @param runbook the anchor of the section in docs/operations.md, such as {@code no-master}
-     * @param subject the tasks, schedule or batch that the concern is about, or null
+     * @param subject the tasks, schedule, batch or component that the concern is about, or null
      */
     public record Concern(
             Severity severity,
@@ -164,6 +164,11 @@ public record HaReport(
                 String runbook) {
             this(severity, node, text, since, remedy, runbook, null);
         }
+
+        /** Returns what identifies the concern on all nodes, also when a count or an error in its text changes. */
+        String id() {
+            return runbook + " " + node + " " + (Runbook.isIdentifiedByText(runbook) ? text : subject);
+        }
     }
 
     /**
@@ -173,13 +178,21 @@ public record HaReport(
      * @param taskId the id of one durable task or scheduled run
      * @param scheduleId the id of a schedule of the task; empty for {@code @Scheduled}
      * @param batchId the id of a batch
+     * @param component the name of a {@code @MasterOnly} bean
      */
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record Subject(
             @Nullable String task,
             @Nullable String taskId,
             @Nullable String scheduleId,
-            @Nullable String batchId) {
+            @Nullable String batchId,
+            @Nullable String component) {
+
+        static final Subject NONE = new Subject(null, null, null, null);
+
+        Subject(@Nullable String task, @Nullable String taskId, @Nullable String scheduleId, @Nullable String batchId) {
+            this(task, taskId, scheduleId, batchId, null);
+        }
 
         static Subject ofTask(String task, @Nullable String taskId) {
             return new Subject(task, taskId, null, null);
@@ -449,7 +462,7 @@ public record HaReport(
         STATE,
         MASTER,
         NO_MASTER,
-        /** The health of a node changed. */
+        /** The health or a mark of a node changed. */
         HEALTH,
         /** A durable task was reassigned from a lost node. */
         TASK_MOVED

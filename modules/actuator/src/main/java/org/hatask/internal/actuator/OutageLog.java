@@ -4,8 +4,10 @@ import java.util.EnumSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.hatask.ConcernEvent;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.hatask.internal.supervision.EngineLifecycle;
@@ -18,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the recovery.
  * An outage is thus visible even if the endpoint is not monitored. Outages of the task store are logged by the durable
- * module instead.
+ * module instead. Each check also publishes the {@link ConcernEvents}.
  *
  * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state.
  */
@@ -32,21 +34,25 @@ public final class OutageLog implements EngineLifecycle {
     private static final Logger log = LoggerFactory.getLogger(OutageLog.class);
 
     private final Supplier<HaReport.ClusterStatus> status;
+    private final ConcernEvents events;
     private volatile @Nullable ScheduledExecutorService timer;
 
     private int failedChecks;
     private final Set<TaskCategory> loggedOutages = EnumSet.noneOf(TaskCategory.class);
 
-    public OutageLog(HaReporter reporter) {
-        this(reporter::status);
+    /** @param publisher must neither block nor throw */
+    public OutageLog(HaReporter reporter, Consumer<? super ConcernEvent> publisher) {
+        this(reporter::status, publisher);
     }
 
-    OutageLog(Supplier<HaReport.ClusterStatus> status) {
+    OutageLog(Supplier<HaReport.ClusterStatus> status, Consumer<? super ConcernEvent> publisher) {
         this.status = status;
+        this.events = new ConcernEvents(publisher);
     }
 
     void check() {
         HaReport.ClusterStatus currentStatus = status.get();
+        events.publishChanges(currentStatus.concerns());
         Set<TaskCategory> blocked = EnumSet.noneOf(TaskCategory.class);
         currentStatus.canRun().forEach((category, runnable) -> {
             if (!runnable && category != TaskCategory.DURABLE) {

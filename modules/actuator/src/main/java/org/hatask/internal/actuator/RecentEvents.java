@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import org.hatask.ConcernEvent;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.internal.cluster.Assignment;
@@ -196,6 +197,15 @@ public final class RecentEvents implements ClusterListener {
                 HaReport.EventKind.HEALTH,
                 event.node().id(),
                 "is " + event.after() + ", was " + event.before() + (healthy ? "" : ": " + event.reason()));
+    }
+
+    /** Records the marks that the status shows, because the member records also have tasks that fail on every node. */
+    @EventListener
+    void on(ConcernEvent event) {
+        if (event.runbook().equals(Runbook.NODE_EXCLUDED.anchor())) {
+            String text = event.ended() ? event.text().replaceFirst("^is ", "is no longer ") : event.text();
+            add(HaReport.EventKind.HEALTH, event.node(), text);
+        }
     }
 
     @EventListener

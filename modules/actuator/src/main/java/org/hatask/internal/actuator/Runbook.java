@@ -1,6 +1,7 @@
 package org.hatask.internal.actuator;
 
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * The sections of docs/operations.md that describe the remedy for a {@link HaReport.Concern}. Each name must match the
@@ -42,5 +43,11 @@ enum Runbook {
     /** Returns the anchor of the heading, such as {@code no-master}. */
     String anchor() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Returns whether only the text tells the section's concerns apart. It names a role, label or group, and has no count. */
+    static boolean isIdentifiedByText(String anchor) {
+        return Stream.of(NO_NODE_FOR_TASKS, MISSING_LABEL, NODE_DRAINED)
+                .anyMatch(runbook -> runbook.anchor().equals(anchor));
     }
 }

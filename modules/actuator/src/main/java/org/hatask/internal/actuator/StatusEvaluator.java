@@ -643,7 +643,8 @@ final class StatusEvaluator {
                 "is " + finding.kind() + ": " + finding.reason(),
                 finding.since(),
                 remedy,
-                Runbook.NODE_EXCLUDED.anchor()));
+                Runbook.NODE_EXCLUDED.anchor(),
+                finding.task() == null ? null : Subject.ofTask(finding.task(), null)));
     }
 
     private void checkFailures() {

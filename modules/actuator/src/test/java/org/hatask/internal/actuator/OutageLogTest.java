@@ -1,13 +1,17 @@
 package org.hatask.internal.actuator;
 
+import static java.time.Instant.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.hatask.ConcernEvent;
 import org.hatask.internal.actuator.HaReport.ClusterStatus;
 import org.hatask.internal.actuator.HaReport.Concern;
 import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.actuator.HaReport.StatusLevel;
+import org.hatask.internal.actuator.HaReport.Subject;
 import org.hatask.internal.actuator.HaReport.TaskCategory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -25,10 +29,11 @@ class OutageLogTest {
             "MASTER tasks cannot run",
             Map.of(TaskCategory.MASTER, false),
             List.of(new Concern(
-                    Severity.CRITICAL, "n3", "is master and cannot be reached", null, "Promote n2", "no-master")));
+                    Severity.CRITICAL, "n3", "is master and cannot be reached", EPOCH, "Promote n2", "no-master")));
 
     private ClusterStatus status = OUTAGE;
-    private final OutageLog log = new OutageLog(() -> status);
+    private final List<ConcernEvent> events = new ArrayList<>();
+    private final OutageLog log = new OutageLog(() -> status, events::add);
 
     private void check(int times) {
         for (int i = 0; i < times; i++) {
@@ -48,6 +53,50 @@ class OutageLogTest {
                                 .contains("WARN")
                                 .endsWith("MASTER tasks cannot run. n3 is master and cannot be reached. Promote n2"),
                         allClear -> assertThat(allClear).contains("INFO").endsWith("MASTER tasks can run again"));
+    }
+
+    private List<String> eventsAfter(Concern... concerns) {
+        events.clear();
+        status = new ClusterStatus(StatusLevel.DEGRADED, EPOCH, "", HEALTHY.canRun(), List.of(concerns));
+        check(2);
+        return events.stream()
+                .map(event -> (event.ended() ? "ended" : event.severity()) + " " + event.text())
+                .toList();
+    }
+
+    private static Concern failed(Severity severity, String task, String text) {
+        return new Concern(severity, null, text, EPOCH, "Fix it", "tasks-failed", Subject.ofTask(task, null));
+    }
+
+    private static Concern noNode(String role) {
+        return new Concern(Severity.CRITICAL, null, "No node accepts " + role, EPOCH, null, "no-node-for-tasks");
+    }
+
+    @Test
+    void aConcernStaysTheSameWhenItsCountOrErrorChanges() {
+        assertThat(eventsAfter(failed(Severity.WARNING, "mail", "1 run: refused")))
+                .containsExactly("WARNING 1 run: refused");
+        ConcernEvent start = events.get(0);
+        assertThat(start)
+                .extracting(ConcernEvent::task, ConcernEvent::remedy, ConcernEvent::runbook, ConcernEvent::since)
+                .containsExactly("mail", "Fix it", "tasks-failed", EPOCH);
+        assertThat(eventsAfter(failed(Severity.WARNING, "mail", "2 runs: timeout")))
+                .isEmpty();
+        assertThat(eventsAfter(failed(Severity.CRITICAL, "mail", "3 runs"))).containsExactly("CRITICAL 3 runs");
+        assertThat(eventsAfter()).containsExactly("ended 3 runs");
+        assertThat(events.get(0).id()).isEqualTo(start.id());
+    }
+
+    @Test
+    void concernsOfOneRunbookStartAndEndSeparately() {
+        eventsAfter(noNode("ANY"), failed(Severity.WARNING, "mail1", "mail1 failed"));
+
+        assertThat(eventsAfter(noNode("WORKER"), failed(Severity.WARNING, "mail2", "mail2 failed")))
+                .containsExactly(
+                        "CRITICAL No node accepts WORKER",
+                        "WARNING mail2 failed",
+                        "ended No node accepts ANY",
+                        "ended mail1 failed");
     }
 
     @Test

@@ -2,6 +2,7 @@ package org.hatask.internal.value;
 
 import java.time.Instant;
 import java.util.Map;
+import org.hatask.ConcernEvent;
 import org.hatask.HaNode;
 import org.hatask.MasterElectedEvent;
 import org.hatask.MasterGainedEvent;
@@ -15,11 +16,28 @@ import org.hatask.PartitionsLostEvent;
 import org.hatask.ScheduleMissedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
+import org.jspecify.annotations.Nullable;
 
 /** Holds the implementations of the events. */
 public final class Events {
 
     private Events() {}
+
+    public record Concern(
+            String id,
+            boolean ended,
+            Severity severity,
+            @Nullable String node,
+            String text,
+            Instant since,
+            @Nullable String remedy,
+            String runbook,
+            @Nullable String task,
+            @Nullable String taskId,
+            @Nullable String scheduleId,
+            @Nullable String batchId,
+            @Nullable String component)
+            implements ConcernEvent {}
 
     public record MasterElected(String node, long epoch, Instant since, String cause) implements MasterElectedEvent {}
 

@@ -1,0 +1,162 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.sun.net.httpserver.HttpServer;
+import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import javax.tools.ToolProvider;
+import org.assertj.core.api.InstanceOfAssertFactories;
+import org.hatask.internal.actuator.OutageLog;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.support.Documentation;
+import org.hatask.support.Extended;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.type.AnnotationMetadata;
+import org.springframework.test.util.ReflectionTestUtils;
+
+/** Compiles the code of {@code docs/guides/alerts.md}, and runs it on three nodes against a local webhook. */
+@HaClusterTest(classes = AlertsGuideTest.Application.class, nodes = 0)
+@Extended
+class AlertsGuideTest {
+
+    private static final String HEADER =
+            """
+            package org.hatask;
+            import java.time.*;
+            import java.util.*;
+            import java.util.concurrent.*;
+            import org.slf4j.*;
+            import org.springframework.beans.factory.annotation.Value;
+            import org.springframework.context.event.EventListener;
+            import org.springframework.http.MediaType;
+            import org.springframework.http.client.SimpleClientHttpRequestFactory;
+            import org.springframework.stereotype.Component;
+            import org.springframework.web.client.*;
+            """;
+
+    private static final List<Class<?>> GUIDE_CLASSES = new CopyOnWriteArrayList<>();
+    private static final List<String> MESSAGES = new CopyOnWriteArrayList<>();
+    private static final AtomicBoolean REJECT_NEXT = new AtomicBoolean();
+    private static HttpServer chat;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    @Import(GuideBeans.class)
+    static class Application {}
+
+    static class GuideBeans implements ImportBeanDefinitionRegistrar {
+        @Override
+        public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
+            GUIDE_CLASSES.forEach(
+                    type -> registry.registerBeanDefinition(type.getSimpleName(), new RootBeanDefinition(type)));
+        }
+    }
+
+    @BeforeAll
+    static void compileTheGuide(@TempDir Path folder) throws Exception {
+        String code = Documentation.samplesOf(Documentation.ROOT.resolve("docs/guides/alerts.md"))
+                .get(0)
+                .text();
+        Path source = Files.writeString(folder.resolve("Guide.java"), HEADER + code);
+        assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, "-proc:none", source.toString()))
+                .isZero();
+        for (String name : List.of("SentAlerts", "ChatAlerts")) {
+            GUIDE_CLASSES.add(MethodHandles.lookup()
+                    .defineClass(Files.readAllBytes(folder.resolve(name + ".class"))));
+        }
+    }
+
+    @BeforeAll
+    static void startTheChat() throws IOException {
+        chat = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        chat.createContext("/", exchange -> {
+            String text = new ObjectMapper()
+                    .readTree(exchange.getRequestBody())
+                    .path("text")
+                    .asText();
+            boolean rejects = REJECT_NEXT.getAndSet(false);
+            if (!rejects) {
+                MESSAGES.add(text);
+            }
+            exchange.sendResponseHeaders(rejects ? 503 : 204, -1);
+            exchange.close();
+        });
+        chat.start();
+    }
+
+    @AfterAll
+    static void stopTheChat() {
+        chat.stop(0);
+    }
+
+    @Test
+    void eachProblemIsSentOnceAlsoAfterTheFirstNodeDiesAndByACutOffNode(HaTestCluster cluster) {
+        String[] properties = {
+            "chat.webhook=http://localhost:" + chat.getAddress().getPort(),
+            "chat.turn-millis=1000",
+            "management.endpoints.web.exposure.include=ha"
+        };
+        HaTestNode n3 = cluster.add("n3", properties);
+        HaTestNode n2 = cluster.add("n2", properties);
+        HaTestNode n1 = cluster.add("n1", properties);
+        // The turns of this test are shorter than the period of the checks, so the test makes the checks itself.
+        List.of(n1, n2, n3).forEach(node -> node.bean(OutageLog.class).stop());
+
+        AvailabilityChangeEvent.publish(n2.context(), ReadinessState.REFUSING_TRAFFIC);
+        awaitMessage("WARNING: n2 is UNFIT", n1, n2, n3);
+        cluster.kill("n1");
+        AvailabilityChangeEvent.publish(n2.context(), ReadinessState.ACCEPTING_TRAFFIC);
+        awaitMessage("RESOLVED: n2 is UNFIT", n2, n3);
+
+        assertThat(MESSAGES).filteredOn(text -> text.contains("UNFIT")).hasSize(2);
+        assertThat(Operator.read(n3.context(), "events").findValuesAsText("text"))
+                .filteredOn(text -> text.contains("UNFIT"))
+                .satisfiesExactly(
+                        start -> assertThat(start).startsWith("is UNFIT: "),
+                        end -> assertThat(end).startsWith("is no longer UNFIT: "));
+
+        REJECT_NEXT.set(true);
+        n3.bean(OutageLog.class).start();
+        cluster.cut("n3");
+        awaitMessage("CRITICAL: There is no master");
+        assertThat(REJECT_NEXT).isFalse();
+    }
+
+    /** Checks the status of the nodes until the message has arrived and each node has had its turn. */
+    private static void awaitMessage(String start, HaTestNode... nodes) {
+        await().untilAsserted(() -> {
+            for (HaTestNode node : nodes) {
+                ReflectionTestUtils.invokeMethod(node.bean(OutageLog.class), "check");
+            }
+            assertThat(MESSAGES).anyMatch(text -> text.startsWith(start));
+            assertThat(nodes).allSatisfy(node -> assertThat(node.context().getBean("ChatAlerts"))
+                    .extracting("unsent", InstanceOfAssertFactories.MAP)
+                    .isEmpty());
+        });
+    }
+}
