@@ -12,12 +12,15 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.tools.ToolProvider;
-import org.assertj.core.api.InstanceOfAssertFactories;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Documentation;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
@@ -35,6 +38,7 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.test.util.ReflectionTestUtils;
 
@@ -58,6 +62,7 @@ class AlertsGuideTest {
             import org.springframework.web.client.*;
             """;
 
+    private static final long TURN_MILLIS = 50;
     private static final List<Class<?>> GUIDE_CLASSES = new CopyOnWriteArrayList<>();
     private static final List<String> MESSAGES = new CopyOnWriteArrayList<>();
     private static final AtomicBoolean REJECT_NEXT = new AtomicBoolean();
@@ -67,7 +72,14 @@ class AlertsGuideTest {
     @EngineAlone
     @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
     @Import(GuideBeans.class)
-    static class Application {}
+    static class Application {
+        @EventListener
+        void on(Marker marker) {
+            marker.delivered().complete(null);
+        }
+    }
+
+    record Marker(CompletableFuture<Void> delivered) {}
 
     static class GuideBeans implements ImportBeanDefinitionRegistrar {
         @Override
@@ -115,10 +127,10 @@ class AlertsGuideTest {
     }
 
     @Test
-    void eachProblemIsSentOnceAlsoAfterTheFirstNodeDiesAndByACutOffNode(HaTestCluster cluster) {
+    void eachProblemIsSentOnceAlsoAfterTheFirstNodeDiesAndByACutOffNode(HaTestCluster cluster) throws Exception {
         String[] properties = {
             "chat.webhook=http://localhost:" + chat.getAddress().getPort(),
-            "chat.turn-millis=1000",
+            "chat.turn-millis=" + TURN_MILLIS,
             "management.endpoints.web.exposure.include=ha"
         };
         HaTestNode n3 = cluster.add("n3", properties);
@@ -128,35 +140,40 @@ class AlertsGuideTest {
         List.of(n1, n2, n3).forEach(node -> node.bean(OutageLog.class).stop());
 
         AvailabilityChangeEvent.publish(n2.context(), ReadinessState.REFUSING_TRAFFIC);
-        awaitMessage("WARNING: n2 is UNFIT", n1, n2, n3);
+        takeTurns("is UNFIT: ", n1, n2, n3);
         cluster.kill("n1");
         AvailabilityChangeEvent.publish(n2.context(), ReadinessState.ACCEPTING_TRAFFIC);
-        awaitMessage("RESOLVED: n2 is UNFIT", n2, n3);
+        takeTurns("is no longer UNFIT: ", n2, n3);
 
-        assertThat(MESSAGES).filteredOn(text -> text.contains("UNFIT")).hasSize(2);
-        assertThat(Operator.read(n3.context(), "events").findValuesAsText("text"))
+        assertThat(MESSAGES)
                 .filteredOn(text -> text.contains("UNFIT"))
-                .satisfiesExactly(
-                        start -> assertThat(start).startsWith("is UNFIT: "),
-                        end -> assertThat(end).startsWith("is no longer UNFIT: "));
+                .containsExactly(
+                        "WARNING: n2 is UNFIT: its readiness is REFUSING_TRAFFIC",
+                        "RESOLVED: n2 is UNFIT: its readiness is REFUSING_TRAFFIC");
 
         REJECT_NEXT.set(true);
         n3.bean(OutageLog.class).start();
         cluster.cut("n3");
-        awaitMessage("CRITICAL: There is no master");
+        await().untilAsserted(
+                        () -> assertThat(MESSAGES).anyMatch(text -> text.startsWith("CRITICAL: There is no master")));
         assertThat(REJECT_NEXT).isFalse();
     }
 
-    /** Checks the status of the nodes until the message has arrived and each node has had its turn. */
-    private static void awaitMessage(String start, HaTestNode... nodes) {
-        await().untilAsserted(() -> {
-            for (HaTestNode node : nodes) {
+    /** Lets one node after the other notice a change of n2's mark, and waits until the node has had its turn. */
+    private static void takeTurns(String event, HaTestNode... nodes) throws Exception {
+        for (HaTestNode node : nodes) {
+            await().untilAsserted(() -> {
                 ReflectionTestUtils.invokeMethod(node.bean(OutageLog.class), "check");
-            }
-            assertThat(MESSAGES).anyMatch(text -> text.startsWith(start));
-            assertThat(nodes).allSatisfy(node -> assertThat(node.context().getBean("ChatAlerts"))
-                    .extracting("unsent", InstanceOfAssertFactories.MAP)
-                    .isEmpty());
-        });
+                assertThat(Operator.read(node.context(), "events").findValuesAsText("text"))
+                        .anyMatch(text -> text.startsWith(event));
+            });
+            // The event thread and the sender each work in order, so later work shows that the earlier work is done.
+            CompletableFuture<Void> delivered = new CompletableFuture<>();
+            node.bean(ClusterParts.class).events().publish(new Marker(delivered));
+            delivered.join();
+            ScheduledExecutorService sender = (ScheduledExecutorService)
+                    ReflectionTestUtils.getField(node.context().getBean("ChatAlerts"), "sender");
+            sender.schedule(() -> {}, 3 * TURN_MILLIS, TimeUnit.MILLISECONDS).get(1, TimeUnit.MINUTES);
+        }
     }
 }

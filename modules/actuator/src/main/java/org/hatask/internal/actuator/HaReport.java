@@ -408,7 +408,7 @@ public record HaReport(
      * The health of a member according to this node.
      *
      * @param status {@code UP}, {@code UNREACHABLE}, {@code SICK}, {@code SUSPECT}, {@code PROBING}, {@code RAMPING},
-     *     {@code STARTING}, {@code UNFIT} or {@code FAILING}
+     *     {@code OVERLOADED}, {@code STARTING}, {@code UNFIT} or {@code FAILING}
      * @param reason why the member is not up, or null
      * @param since the start of this status, by this node's clock
      */

@@ -129,11 +129,16 @@ final class MemberReporter {
     private HaReport.HealthInfo health(Node node, List<Finding> findings) {
         NodeCondition condition = health.condition(node);
         boolean getsCalls = condition.status() == Status.UP || condition.status() == Status.RAMPING;
+        NodeCondition overload = getsCalls ? health.overload(node) : null;
         return findings.stream()
                 .filter(finding -> getsCalls && finding.node().equals(node.id()))
                 .findFirst()
                 .map(finding -> new HaReport.HealthInfo(finding.kind().name(), finding.reason(), finding.since()))
-                .orElse(new HaReport.HealthInfo(condition.status().name(), condition.reason(), condition.since()));
+                .orElse(
+                        overload != null
+                                ? new HaReport.HealthInfo("OVERLOADED", overload.reason(), overload.since())
+                                : new HaReport.HealthInfo(
+                                        condition.status().name(), condition.reason(), condition.since()));
     }
 
     private @Nullable List<String> tasksMissingOnThisNode(Node node) {

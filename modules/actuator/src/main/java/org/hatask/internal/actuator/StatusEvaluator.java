@@ -619,6 +619,9 @@ final class StatusEvaluator {
                 .forEach(finding -> reportFinding(node, finding));
         switch (health.status()) {
             case "UP", "RAMPING", "STARTING", "UNFIT", "FAILING" -> {}
+            case "OVERLOADED" ->
+                concerns.add(new Concern(
+                        Severity.INFO, node.id(), text, health.since(), null, Runbook.NODE_OVERLOADED.anchor()));
             case "UNREACHABLE" -> {
                 if (!isMaster(node) && !blocksGroups(node)) { // Both cases already have a critical concern.
                     warn(

@@ -233,9 +233,14 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         this.leaveQueue = leaveQueue;
     }
 
+    /** Returns whether the attempt waits for other attempts. */
+    boolean isWaiting() {
+        return leaveQueue != null && !started;
+    }
+
     /** Returns whether the attempt has waited for other attempts, and has too little time left to start. */
     boolean hasReached(WaitLimit limit, long now) {
-        return leaveQueue != null && !started && limit.isReached(task(), acceptedNanos, attempt.deadlineNanos(), now);
+        return isWaiting() && limit.isReached(task(), acceptedNanos, attempt.deadlineNanos(), now);
     }
 
     /** Removes the attempt from its queue. After true, no thread will start the attempt. */

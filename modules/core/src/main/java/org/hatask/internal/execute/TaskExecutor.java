@@ -18,6 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.BatchResult;
 import org.hatask.Role;
@@ -748,6 +749,31 @@ public final class TaskExecutor implements AutoCloseable {
     /** Returns how many attempts are waiting for a thread. */
     public int queued() {
         return threads.pools().stream().mapToInt(FairPool::waiting).sum();
+    }
+
+    /** Returns the <em>overloaded</em> tasks: calls wait for a thread, although the runs are not slow. */
+    public List<String> overloadedTasks() {
+        if (queued() == 0) {
+            return List.of();
+        }
+        return runningAttempts.stream().collect(Collectors.groupingBy(RunningAttempt::task)).entrySet().stream()
+                .filter(task -> isOverloaded(task.getValue()))
+                .map(Map.Entry::getKey)
+                .toList();
+    }
+
+    /** Checks the finished runs to detect a slow task, and the current runs to detect a hanging one. */
+    private boolean isOverloaded(List<RunningAttempt> attemptsOfTask) {
+        TaskDefinition task = attemptsOfTask.get(0).details().task();
+        Duration usual = usualDuration(task.name());
+        long running =
+                attemptsOfTask.stream().filter(RunningAttempt::hasStarted).count();
+        long slow = attemptsOfTask.stream()
+                .filter(attempt -> attempt.runningFor().compareTo(task.slowAfter()) > 0)
+                .count();
+        return attemptsOfTask.stream().anyMatch(RunningAttempt::isWaiting)
+                && (usual == null || usual.compareTo(task.slowAfter()) <= 0)
+                && slow <= running / 2;
     }
 
     /** Returns how many attempts of one task may wait for a thread. */

@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * up</em>: its share of the calls grows back to normal. An <em>incarnation</em> is one run of a node, from its start to
  * its stop.
  *
+ * <p>A node is <em>overloaded</em> with a task while calls wait for a thread there, although the runs are not slow. This
+ * time does not make a call slow, unless another node has room for the call: a weak node must still lose its share.
+ *
  * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
  * call counts as slow without a timer of its own.
  *
@@ -48,6 +52,9 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** An attempt that times out at most this much too early still counts as having used its full timeout. */
     private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
+
+    /** How long a pending {@code MASTER} call waits for a heartbeat that may report overload, before it counts as slow. */
+    private static final Duration REPORT_DELAY = Duration.ofSeconds(3);
 
     private static final int MAX_DEPARTURES = 100;
 
@@ -80,6 +87,9 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The nodes that have left, by node id, oldest first. */
     private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
+
+    /** The overloads that delay a call of this node, by incarnation. */
+    private volatile Map<String, NodeCondition> overloads = Map.of();
 
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
@@ -192,11 +202,15 @@ public final class NodeHealth implements NodeHealthGate {
         private final long slowAfterNanos;
         private boolean recorded;
 
+        /** The start of the time that can make the call slow, which is after any overload. */
+        private volatile long countedSinceNanos;
+
         TrackedCall(NodeBreaker breaker, Attempt attempt, int generation, long startNanos) {
             this.breaker = breaker;
             this.attempt = attempt;
             this.generation = generation;
             this.startNanos = startNanos;
+            this.countedSinceNanos = startNanos;
             this.slowAfterNanos = attempt.task().slowAfter().toNanos();
         }
 
@@ -208,7 +222,8 @@ public final class NodeHealth implements NodeHealthGate {
             long tookNanos = now - startNanos;
             long timeout = attempt.task().timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
-            boolean changed = record(HealthSignal.of(outcome, tookNanos, slowAfterNanos, allotted, timeout), tookNanos);
+            long counted = Math.max(0, now - countedSinceNanos);
+            boolean changed = record(HealthSignal.of(outcome, counted, slowAfterNanos, allotted, timeout), counted);
             if (outcome instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
                     && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout
@@ -227,8 +242,9 @@ public final class NodeHealth implements NodeHealthGate {
         }
 
         void recordIfSlow(long now) {
-            if (now - startNanos > slowAfterNanos) {
-                record(HealthSignal.BAD, now - startNanos);
+            long delay = attempt.task().role() == Role.MASTER ? REPORT_DELAY.toNanos() : 0;
+            if (now - countedSinceNanos - delay > slowAfterNanos) {
+                record(HealthSignal.BAD, now - countedSinceNanos);
             }
         }
 
@@ -248,10 +264,49 @@ public final class NodeHealth implements NodeHealthGate {
     public synchronized void tick() {
         long now = nanoTime.getAsLong();
         syncMembers();
-        callsInFlight.forEach(call -> call.recordIfSlow(now));
-        applyReports(now);
+        Map<String, HealthReport> latest = new LinkedHashMap<>();
+        reports.get().forEach(report -> latest.put(report.incarnation(), report));
+        checkCalls(latest, now);
+        applyReports(latest, now);
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
+    }
+
+    private void checkCalls(Map<String, HealthReport> latest, long now) {
+        Map<String, NodeCondition> found = new HashMap<>();
+        for (TrackedCall call : callsInFlight) {
+            Node node = call.breaker.node();
+            TaskDefinition task = call.attempt.task();
+            if (!isOverloaded(node, task, latest) || hasNodeWithRoom(task, latest)) {
+                call.recordIfSlow(now);
+            } else {
+                call.countedSinceNanos = now;
+                if (now - call.startNanos > call.slowAfterNanos) {
+                    String reason = "calls of task " + task.name() + " wait for a thread";
+                    found.computeIfAbsent(
+                            node.incarnation(),
+                            key -> overloads.getOrDefault(key, new NodeCondition(Status.UP, reason, clock.instant())));
+                }
+            }
+        }
+        overloads = found;
+    }
+
+    /** Ignores the last report of an unreachable node, which may have frozen since. */
+    private boolean isOverloaded(Node node, TaskDefinition task, Map<String, HealthReport> latest) {
+        HealthReport report = latest.get(node.incarnation());
+        return report != null
+                && report.overloaded().contains(task.nameOn(node))
+                && condition(node).status() != Status.UNREACHABLE;
+    }
+
+    private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
+        ClusterView current = view.get();
+        return current.members().stream()
+                .filter(node -> task.role() == Role.ANY || (task.role() == Role.WORKER && !current.isMaster(node)))
+                .filter(node ->
+                        node.canReceiveTasks() && task.labelsMissingOn(node).isEmpty())
+                .anyMatch(node -> condition(node).status() == Status.UP && !isOverloaded(node, task, latest));
     }
 
     private void syncMembers() {
@@ -296,11 +351,8 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
-    private void applyReports(long now) {
-        Collection<HealthReport> latest = reports.get();
-        updateAttribution(List.of(), latest, now);
-        Map<String, HealthReport> byIncarnation = new HashMap<>();
-        latest.forEach(report -> byIncarnation.put(report.incarnation(), report));
+    private void applyReports(Map<String, HealthReport> byIncarnation, long now) {
+        updateAttribution(List.of(), byIncarnation.values(), now);
         for (NodeBreaker breaker : breakers.values()) {
             HealthReport report = byIncarnation.get(breaker.node().incarnation());
             String reason = report == null ? null : suspectReason(report);
@@ -407,6 +459,11 @@ public final class NodeHealth implements NodeHealthGate {
     public NodeCondition condition(Node node) {
         NodeCondition known = publishedConditions.get(node.incarnation());
         return known != null ? known : new NodeCondition(Status.UP, null, Instant.EPOCH);
+    }
+
+    /** Returns the reason and the start of an overload that delays this node's calls to the given node, or null. */
+    public @Nullable NodeCondition overload(Node node) {
+        return overloads.get(node.incarnation());
     }
 
     /** Returns whether so many nodes look sick that none is excluded. */

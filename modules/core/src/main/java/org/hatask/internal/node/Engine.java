@@ -201,7 +201,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 settings.dispatch().timeout(),
                 cluster.state()::view,
                 node -> transport.isReachable(node),
-                () -> HealthReports.latest(self(), watchdog.state(), transport.links()),
+                () -> HealthReports.latest(self(), executor, watchdog.state(), transport.links()),
                 new HealthReports(cluster.eventThread, cluster.state(), cluster.events()),
                 System::nanoTime,
                 Clock.systemUTC());

@@ -30,11 +30,13 @@ record HealthReports(Executor eventExecutor, ClusterState cluster, ClusterEvents
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
-        return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue());
+        return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue())
+                .withOverloaded(executor.overloadedTasks());
     }
 
-    /** Returns what each node, including this node, last reported about its own stuck and overdue tasks. */
-    static List<HealthReport> latest(Node self, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
+    /** Returns what each node, including this node, last reported about its own stuck, overdue and overloaded tasks. */
+    static List<HealthReport> latest(
+            Node self, TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             if (link.report() != null) {
@@ -42,11 +44,13 @@ record HealthReports(Executor eventExecutor, ClusterState cluster, ClusterEvents
             }
         }
         List<HealthReport> reports = new ArrayList<>();
-        reports.add(new HealthReport(self.id(), self.incarnation(), ownStatus.suspect(), ownStatus.overdue()));
+        reports.add(new HealthReport(
+                self.id(), self.incarnation(), ownStatus.suspect(), ownStatus.overdue(), executor.overloadedTasks()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                reports.add(new HealthReport(link.nodeId(), incarnation, report.suspect(), report.overdue()));
+                reports.add(new HealthReport(
+                        link.nodeId(), incarnation, report.suspect(), report.overdue(), report.overloaded()));
             }
         });
         return reports;

@@ -211,6 +211,7 @@ class StrategiesTest {
                 Stream.of(taskIds).map(id -> new RunningTask("x", id, 0)).toList(),
                 null,
                 List.of(),
+                List.of(),
                 0);
     }
 

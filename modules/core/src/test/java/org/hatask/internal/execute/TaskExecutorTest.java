@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -167,6 +168,31 @@ class TaskExecutorTest {
     private static Map<String, String> logContext() {
         Map<String, String> context = MDC.getCopyOfContextMap();
         return context == null ? Map.of() : context;
+    }
+
+    @Test
+    void aTaskWithAQueueIsOverloadedUnlessItsRunsHangOrAreSlow() {
+        frozenNanos = System.nanoTime();
+        Semaphore permits = new Semaphore(0);
+        AtomicInteger starts = new AtomicInteger();
+        int localThreads = 200;
+        for (int i = 0; i <= 2 * localThreads; i++) {
+            local(attempt("later"), () -> {
+                starts.incrementAndGet();
+                permits.acquire();
+                return CompletableFuture.completedFuture("done");
+            });
+        }
+        await().until(() -> starts.get() == localThreads);
+        assertThat(executor.overloadedTasks()).containsExactly("bean.later");
+
+        frozenNanos += Duration.ofSeconds(2).toNanos();
+        assertThat(executor.overloadedTasks()).as("the current runs hang").isEmpty();
+
+        permits.release(localThreads);
+        await().until(() -> starts.get() == 2 * localThreads);
+        assertThat(executor.queued()).isOne();
+        assertThat(executor.overloadedTasks()).as("the finished runs were slow").isEmpty();
     }
 
     @Test

@@ -186,7 +186,7 @@ class BatchFailureDetectionTest {
     }
 
     private HealthReport report(String id, String suspect, OverdueTask... overdue) {
-        return new HealthReport(id, fixture.node(id).incarnation(), suspect, List.of(overdue));
+        return new HealthReport(id, fixture.node(id).incarnation(), suspect, List.of(overdue), List.of());
     }
 
     private static OverdueTask overdue(String taskId, String node, long millis) {

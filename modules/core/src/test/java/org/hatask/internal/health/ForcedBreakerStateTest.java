@@ -86,7 +86,7 @@ class ForcedBreakerStateTest {
 
     private void reportStuckTask() {
         fixture.reports.put(
-                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
     }
 
     private void leave() {

@@ -141,7 +141,7 @@ class NodeBreakersTest {
     @Test
     void aForcedOpenBreakerStaysOpenWhenAStuckTaskEndsInTheSameMoment() {
         fixture.reports.put(
-                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
         fixture.advance(Duration.ZERO);
 
         breaker("n2").transitionToForcedOpenState();
@@ -157,7 +157,7 @@ class NodeBreakersTest {
         breaker("n2").transitionToDisabledState();
         fixture.advance(Duration.ZERO);
         fixture.reports.put(
-                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
 
         fixture.calls(100, "n2", Duration.ZERO, BROKE);
         fixture.advance(Duration.ZERO);
@@ -169,7 +169,7 @@ class NodeBreakersTest {
     @Test
     void aNodeWithAStuckTaskIsShownAsOpenAndNotForcedOpen() {
         fixture.reports.put(
-                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of()));
+                "n2", new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
         fixture.advance(Duration.ofHours(1));
 
         assertThat(fixture.status("n2")).isEqualTo(SUSPECT);

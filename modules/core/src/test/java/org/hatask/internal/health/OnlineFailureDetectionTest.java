@@ -17,6 +17,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.stream.Stream;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,6 +79,42 @@ class OnlineFailureDetectionTest {
         fixture.calls(1, "n2", Duration.ofMillis(1001), SUCCEEDED);
 
         assertThat(fixture.status("n2")).isEqualTo(SICK);
+    }
+
+    private void reportOverload(String... ids) {
+        for (String id : ids) {
+            fixture.reports.put(
+                    id, new HealthReport(id, fixture.node(id).incarnation(), null, List.of(), List.of(QUOTE.name())));
+        }
+    }
+
+    private List<AttemptPermit> tenCallsToN2() {
+        return Stream.generate(() -> fixture.startAttempt("n2", QUOTE))
+                .limit(10)
+                .toList();
+    }
+
+    @Test
+    void timeInAQueueIsNotSlownessWhileNoNodeHasRoom() {
+        reportOverload("n1", "n2", "n3");
+        List<AttemptPermit> calls = tenCallsToN2();
+        fixture.advanceSeconds(20);
+        assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();
+
+        fixture.reports.clear();
+        fixture.advance(USUAL);
+        calls.forEach(call -> call.complete(SUCCEEDED, fixture.nanos));
+
+        assertThat(fixture.advance(Duration.ZERO).changes).isEmpty();
+        assertThat(fixture.health.overload(fixture.node("n2"))).isNull();
+    }
+
+    @Test
+    void aFullNodeLosesItsShareToNodesWithRoom() {
+        reportOverload("n2");
+        tenCallsToN2();
+
+        assertThat(fixture.advanceSeconds(2).admittedIds()).containsExactly("n1", "n3");
     }
 
     @Test

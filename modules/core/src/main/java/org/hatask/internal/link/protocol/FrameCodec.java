@@ -134,6 +134,8 @@ public final class FrameCodec {
                     .putBlock(encodeName(entry.nodeId(), MAX_NODE_ID, "node id"))
                     .putLong(entry.runningMillis());
         }
+        out.putShort(report.overloaded().size());
+        report.overloaded().forEach(task -> out.putBlock(encodeName(task, MAX_NAME, "task name")));
         return out.putLong(report.epoch()).toFrame(HEARTBEAT);
     }
 
@@ -257,13 +259,18 @@ public final class FrameCodec {
             overdue.add(new OverdueTask(
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
+        List<String> overloaded = new ArrayList<>();
+        int overloadedCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overloaded tasks");
+        while (overloaded.size() < overloadedCount) {
+            overloaded.add(readString(in, MAX_NAME));
+        }
         long epoch = in.getLong();
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
         // Skip the fields that a later version may append.
         in.position(in.limit());
         String suspect = isSuspect ? reason : null;
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, epoch),
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, overloaded, epoch),
                 timestamps);
     }
 

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param running the running attempts, truncated to {@value #MAX_RUNNING}
  * @param suspect the reason why the node is suspect, which means that a task is stuck there, or null
  * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
+ * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
+ *     {@value #MAX_RUNNING}
  * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
  *     reported
  */
@@ -29,16 +31,18 @@ public record NodeReport(
         List<RunningTask> running,
         @Nullable String suspect,
         List<OverdueTask> overdue,
+        List<String> overloaded,
         long epoch) {
 
     static final long UNKNOWN_EPOCH = -1;
 
-    /** The maximum number of running tasks, and of overdue tasks, in one heartbeat. */
+    /** The maximum number of entries in each list of a heartbeat. */
     public static final int MAX_RUNNING = 256;
 
     public NodeReport {
         running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
         overdue = List.copyOf(overdue.size() > MAX_RUNNING ? overdue.subList(0, MAX_RUNNING) : overdue);
+        overloaded = overloaded.stream().limit(MAX_RUNNING).toList();
     }
 
     /**
@@ -50,7 +54,7 @@ public record NodeReport(
      */
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
-    /** Creates a report with the current uptime, load and heap usage of this JVM, and without an epoch. */
+    /** Creates a report with the current uptime, load and heap usage of this JVM, and without overloaded tasks or an epoch. */
     public static NodeReport capture(
             int inFlight, List<RunningTask> running, @Nullable String suspect, List<OverdueTask> overdue) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
@@ -63,11 +67,17 @@ public record NodeReport(
                 running,
                 suspect,
                 overdue,
+                List.of(),
                 UNKNOWN_EPOCH);
     }
 
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
-        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, newEpoch);
+        return new NodeReport(
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, overloaded, newEpoch);
+    }
+
+    public NodeReport withOverloaded(List<String> tasks) {
+        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, tasks, epoch);
     }
 }

@@ -41,7 +41,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), null, List.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), null, List.of(), List.of(), -1),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -53,6 +53,7 @@ class FrameCodecTest {
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
                                 "täsk a is stuck",
                                 List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
+                                List.of("a", "ü"),
                                 7),
                         new Frame.RoundTripTimestamps(1, 2, 3)),
                 new Frame.GoAway(),
@@ -159,7 +160,7 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), null, List.of(), 8), new Frame.RoundTripTimestamps(5, 6, 7));
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), null, List.of(), List.of(), 8), new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 
         assertThat(FrameCodec.decodeAll(ByteBuffer.wrap(withLength(Arrays.copyOf(bytes, bytes.length + 7)))))

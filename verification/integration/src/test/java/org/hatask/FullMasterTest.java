@@ -1,0 +1,71 @@
+package org.hatask;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.support.Extended;
+import org.hatask.test.HaClusterTest;
+import org.hatask.test.HaTestCluster;
+import org.hatask.test.HaTestNode;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
+
+/** Fills the queue of the master, with the default settings of failure detection. */
+@HaClusterTest(
+        classes = FullMasterTest.Application.class,
+        nodes = 2,
+        properties = {"ha.executor.threads=2", "management.endpoints.web.exposure.include=ha"})
+@Extended
+class FullMasterTest {
+
+    private static volatile CountDownLatch finish;
+    private static volatile long runMillis;
+
+    @Configuration(proxyBeanMethods = false)
+    @EngineAlone
+    @ImportAutoConfiguration(HaEndpointAutoConfiguration.class)
+    @Import(Desk.class)
+    static class Application {}
+
+    static class Desk {
+        @HaTask(name = "book", role = Role.MASTER)
+        public CompletableFuture<Boolean> book() throws InterruptedException {
+            return CompletableFuture.completedFuture(finish.await(runMillis, TimeUnit.MILLISECONDS));
+        }
+    }
+
+    @Test
+    void aFullMasterIsOverloadedAndBecomesSickOnlyWhenItsRunsHang(HaTestCluster cluster) throws Exception {
+        HaTestNode caller = cluster.workers().get(0);
+        finish = new CountDownLatch(1);
+        runMillis = 0;
+        caller.bean(Desk.class).book().join();
+        runMillis = 200;
+        try {
+            for (int i = 0; i < 600; i++) {
+                caller.bean(Desk.class).book();
+            }
+
+            JsonNode status = await().until(() -> Operator.read(caller.context(), "status"), found -> !found
+                    .findValues("text")
+                    .isEmpty());
+            assertThat(status.findValuesAsText("text"))
+                    .containsExactly("is OVERLOADED: calls of task book wait for a thread");
+            assertThat(status.findValuesAsText("level")).containsExactly("OK");
+
+            runMillis = 60_000;
+            await().untilAsserted(() -> assertThat(
+                            Operator.read(caller.context(), "status").findValuesAsText("text"))
+                    .anyMatch(text -> text.startsWith("is SICK")));
+        } finally {
+            finish.countDown();
+        }
+    }
+}
