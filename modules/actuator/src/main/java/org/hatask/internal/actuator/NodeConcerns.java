@@ -159,6 +159,9 @@ record NodeConcerns(StatusInput input, Concerns concerns) {
                 .forEach(finding -> reportFinding(node, finding));
         switch (health.status()) {
             case "UP", "RAMPING", "STARTING", "UNFIT", "FAILING" -> {}
+            case "OVERLOADED" ->
+                concerns.add(new Concern(
+                        Severity.INFO, node.id(), text, health.since(), null, Runbook.NODE_OVERLOADED.anchor()));
             case "UNREACHABLE" -> {
                 if (!input.isMaster(node) && !input.blocksGroups(node)) { // Both cases already have a critical concern.
                     concerns.warn(
@@ -185,7 +188,8 @@ record NodeConcerns(StatusInput input, Concerns concerns) {
                 "is " + finding.kind() + ": " + finding.reason(),
                 finding.since(),
                 remedy,
-                Runbook.NODE_EXCLUDED.anchor()));
+                Runbook.NODE_EXCLUDED.anchor(),
+                finding.task() == null ? null : Subject.ofTask(finding.task(), null)));
     }
 
     private void checkFailures() {
