@@ -109,8 +109,10 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
                     default -> DialCause.OTHER_SERVER;
                 };
         // A proxy sends these statuses for a dead process, but also when the proxy itself is overloaded. They are
-        // therefore expected after a crash, and still do not count as a refusal (ADR 6).
-        return new DialError(reason, cause, DialFailure.OTHER, cause == DialCause.GATEWAY);
+        // therefore expected after a crash, and still do not count as a refusal (ADR 6). A restarted node sends 403
+        // to the dials for its killed predecessor. Reachability reports a failure that lasts.
+        boolean expected = cause == DialCause.GATEWAY || cause == DialCause.FORBIDDEN;
+        return new DialError(reason, cause, DialFailure.OTHER, expected);
     }
 
     private static String tlsReason(Throwable error, SSLException tlsError, Node target) {

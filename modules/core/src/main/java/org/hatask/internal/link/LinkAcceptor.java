@@ -73,6 +73,14 @@ public final class LinkAcceptor {
         Handshake.Acceptor handshake;
         try {
             handshake = identity.accept(greeting, secured);
+        } catch (Handshake.OtherTargetException e) {
+            if (mayLog(client, String.valueOf(e.getMessage()))) {
+                log.info(
+                        "A client at {} looked for another node, or for an earlier run of this node, at this address."
+                                + " This is normal for some seconds after a restart",
+                        client.text());
+            }
+            throw UpgradeRefusedException.unauthenticated();
         } catch (Handshake.FailedException e) {
             if (e instanceof Handshake.WrongKeyException wrongKey) {
                 wrongKeys.record(wrongKey.sender(), "", System.nanoTime());
@@ -103,10 +111,14 @@ public final class LinkAcceptor {
         return wrongKeys.isRecent(Handshake.PeerId.of(node), "", System.nanoTime());
     }
 
-    private void warn(ClientAddress client, String reason) {
+    /** Allows at most one line per second for a client, and repeats the same reason only rarely. */
+    private boolean mayLog(ClientAddress client, String reason) {
         long now = System.nanoTime();
-        // Log at most one line per second for a client, and repeat the same reason only rarely.
-        if (addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now)) {
+        return addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now);
+    }
+
+    private void warn(ClientAddress client, String reason) {
+        if (mayLog(client, reason)) {
             log.warn(
                     "Refused a link from {}: {}. If the client is a node of this cluster, it tries again, and its calls may fail until then",
                     client.text(),
@@ -118,8 +130,8 @@ public final class LinkAcceptor {
     void expireHandshakes(long now) {
         for (AcceptedEndpoint endpoint : handshakes) {
             if (now - endpoint.deadlineNanos > 0) {
-                endpoint.release();
-                endpoint.reject(CloseCode.VIOLATED_POLICY, "the peer did not complete the handshake in time");
+                endpoint.onHandshakeInterrupted("the peer did not complete the handshake in time");
+                endpoint.abandon(CloseCode.VIOLATED_POLICY);
             }
         }
     }
@@ -161,6 +173,12 @@ public final class LinkAcceptor {
         void onHandshakeFailed(String reason) {
             release();
             warn(client, reason);
+        }
+
+        @Override
+        void onHandshakeInterrupted(String reason) {
+            release();
+            log.debug("The handshake with {} has ended without a link: {}", client.text(), reason);
         }
 
         /** Frees the handshake slot. Idempotent. A server calls this method if the upgrade fails. */

@@ -231,6 +231,11 @@ final class LinkDialler {
             fail(new DialError(reason, DialCause.OTHER, DialFailure.OTHER, false));
         }
 
+        @Override
+        void onHandshakeInterrupted(String reason) {
+            fail(reason, DialCause.OTHER);
+        }
+
         private void warn(String reason) {
             if (!peer.isLeaving() && warningThrottle.allows(PeerId.of(target), reason, System.nanoTime())) {
                 log.warn("Cannot open a link to {}: {}. This node tries again when it needs the link", target, reason);

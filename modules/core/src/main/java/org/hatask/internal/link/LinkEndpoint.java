@@ -39,6 +39,12 @@ public abstract class LinkEndpoint {
     /** Reports that the handshake failed. Called at most once by this class, on any thread. */
     abstract void onHandshakeFailed(String reason);
 
+    /**
+     * Reports that the connection ended during the handshake, although neither side has rejected the other. This is
+     * normal if a node is slow while it starts, or dies. {@link Reachability} reports a failure that lasts.
+     */
+    abstract void onHandshakeInterrupted(String reason);
+
     /** Starts the handshake on the opened socket. */
     public final void onOpen(Wire created) {
         boolean tooLate;
@@ -167,11 +173,10 @@ public abstract class LinkEndpoint {
         }
         if (establishedLink != null) {
             closeLink(establishedLink);
+        } else if (interruptsHandshake && code == CloseCode.VIOLATED_POLICY.number()) {
+            onHandshakeFailed("the peer refused the handshake; see the peer's log for the reason");
         } else if (interruptsHandshake) {
-            onHandshakeFailed(
-                    code == CloseCode.VIOLATED_POLICY.number()
-                            ? "the peer refused the handshake; see the peer's log for the reason"
-                            : "the peer closed the connection during the handshake");
+            onHandshakeInterrupted("the peer closed the connection during the handshake");
         }
     }
 

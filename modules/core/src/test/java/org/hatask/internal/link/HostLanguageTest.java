@@ -111,5 +111,8 @@ class HostLanguageTest {
 
         @Override
         void onHandshakeFailed(String reason) {}
+
+        @Override
+        void onHandshakeInterrupted(String reason) {}
     }
 }

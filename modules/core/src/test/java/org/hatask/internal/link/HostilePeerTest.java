@@ -452,6 +452,32 @@ class HostilePeerTest {
                 .hasSizeLessThan(8);
     }
 
+    /** A node that has just started may need longer for its first dial than the connect timeout allows. */
+    @Test
+    void aDialThatIsGivenUpCausesNoWarning(CapturedOutput output) throws Exception {
+        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        client.next();
+
+        client.session.close();
+
+        await().until(() -> server.transport.acceptor().pendingHandshakes() == 0);
+        server.close();
+        assertThat(output).doesNotContain("Refused a link");
+    }
+
+    @Test
+    void aDialForTheKilledPredecessorOfANodeCausesNoWarning(CapturedOutput output) {
+        try (TestNode caller = TestNode.start("b")) {
+            Node predecessor = TestNode.node("a", server.port());
+
+            assertThat(TestTasks.get(caller.call(predecessor, "x"))).isInstanceOf(Outcome.NotSent.class);
+
+            assertThat(output)
+                    .doesNotContain("Refused a link", "This node tries again")
+                    .contains("an earlier run of this node");
+        }
+    }
+
     private Client dial(String greeting) throws Exception {
         Client dialled = new Client();
         ClientEndpointConfig config = ClientEndpointConfig.Builder.create()

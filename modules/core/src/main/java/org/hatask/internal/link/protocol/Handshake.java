@@ -105,6 +105,13 @@ public final class Handshake {
         }
     }
 
+    /** Signals a greeting for another process. This is normal while the record of a killed process still has this address. */
+    public static final class OtherTargetException extends FailedException {
+        OtherTargetException() {
+            super("the peer expected another node or incarnation at this address");
+        }
+    }
+
     /** Signals a greeting that is addressed to this node but was made with another key. */
     public static final class WrongKeyException extends FailedException {
 
@@ -263,7 +270,7 @@ public final class Handshake {
                         + "ha.node.port on each node to an address that leads only to that node");
             }
             if (!target.equals(PeerId.of(self))) {
-                throw new FailedException("the peer expected another node or incarnation at this address");
+                throw new OtherTargetException();
             }
             if (!address.equals(self.uri().toString())) {
                 throw new FailedException("the peer dialled an address other than " + self.uri()

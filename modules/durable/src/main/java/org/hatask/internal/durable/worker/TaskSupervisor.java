@@ -249,11 +249,8 @@ public final class TaskSupervisor implements ClusterListener {
                 .collect(Collectors.groupingBy(
                         TaskReassignedEvent::node,
                         Collectors.groupingBy(TaskReassignedEvent::state, Collectors.counting())));
-        byNode.forEach((node, states) -> log.warn(
-                "Recovered the durable tasks of lost node {}; number of tasks by new state: {}. FAILED tasks "
-                        + "run again only if an operator retries them",
-                node,
-                states));
+        byNode.forEach((node, states) -> log.info(
+                "Recovered the durable tasks of lost node {}; number of tasks by new state: {}", node, states));
         events.forEach(onReassigned);
         return events.size();
     }

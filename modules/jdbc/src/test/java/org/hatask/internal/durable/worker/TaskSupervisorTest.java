@@ -40,7 +40,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests the recovery of tasks whose node dies between any two steps. */
 @Timeout(60)
@@ -121,6 +124,16 @@ class TaskSupervisorTest {
                         .toList(),
                 OperatorCommands.NONE);
         supervisor.supervise();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aCleanRecoveryLogsNoWarning(CapturedOutput output) {
+        running("t", 1);
+
+        die(OTHER);
+
+        assertThat(output).contains("Recovered the durable tasks of lost node b").doesNotContain("FAILED", "WARN");
     }
 
     @Test
