@@ -220,7 +220,7 @@ class JavaSamplesTest {
                 text -> text,
                 new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1), TaskOverride.RetryOverride.NONE),
                 role -> role,
-                Map.of(),
+                any -> null,
                 Balance.ROUND_ROBIN,
                 Map.of("accounts", 64));
         List<String> refused = new ArrayList<>();

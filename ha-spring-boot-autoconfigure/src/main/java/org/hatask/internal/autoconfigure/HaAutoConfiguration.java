@@ -49,6 +49,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigurationPackages;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientSpecification;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
@@ -86,6 +87,11 @@ public class HaAutoConfiguration {
                 () -> HaDefaults.isStandalone(environment));
     }
 
+    @Bean
+    static ConfigurationPropertiesBindHandlerAdvisor haForeignVariables() {
+        return ForeignVariableHandler::new;
+    }
+
     private static TaskDefinitionFactory definitionFactory(HaProperties properties, Environment environment) {
         TaskDefaults defaults = new TaskDefaults(
                 properties.dispatch().timeout(),
@@ -95,7 +101,7 @@ public class HaAutoConfiguration {
                 environment::resolveRequiredPlaceholders,
                 defaults,
                 properties::role,
-                properties.tasks(),
+                new NamedProperties(properties, environment)::task,
                 properties.dispatch().balance(),
                 properties.partitions());
     }
@@ -235,10 +241,8 @@ public class HaAutoConfiguration {
         TaskRegistrar registrar = new TaskRegistrar(
                 beans,
                 processor,
-                properties.tasks().keySet(),
-                properties.limits(),
-                properties.durable().onFailure(),
-                tasks -> TaskPropertyCheck.check(context.getEnvironment(), tasks));
+                new NamedProperties(properties, context.getEnvironment()),
+                properties.durable().onFailure());
         return new Engine(cluster, access.keys(), access.network(), registrar, components, testSupport(beans), context);
     }
 

@@ -26,8 +26,6 @@ import org.springframework.core.env.ConfigurableEnvironment;
  */
 final class PropertyNameCheck implements ApplicationListener<ApplicationContextInitializedEvent> {
 
-    private static final ConfigurationPropertyName HA = ConfigurationPropertyName.of("ha");
-
     /** Only true and false are valid, because some of these properties are compared as text before they are bound. */
     private static final List<String> SWITCHES =
             List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
@@ -35,11 +33,13 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
     @Override
     public void onApplicationEvent(ApplicationContextInitializedEvent event) {
         ConfigurableEnvironment environment = event.getApplicationContext().getEnvironment();
-        // Skip system properties and environment variables, as Spring Boot does. They may belong to other programs.
         UnboundElementsSourceFilter applicationSources = new UnboundElementsSourceFilter();
         ConfigurationPropertySources.get(environment).forEach(source -> {
-            if (source instanceof IterableConfigurationPropertySource iterable && applicationSources.apply(source)) {
-                iterable.stream().filter(HA::isAncestorOf).forEach(PropertyNameCheck::check);
+            if (Variable.isEnvironment(source) || !applicationSources.apply(source)) {
+                // Environment variables and system properties may belong to other programs, so they cause only a warning.
+                Variable.allIn(source).forEach(Variable::warnIfMisspelt);
+            } else if (source instanceof IterableConfigurationPropertySource iterable) {
+                iterable.stream().filter(Variable.HA::isAncestorOf).forEach(PropertyNameCheck::check);
             }
         });
         SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
@@ -76,6 +76,18 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
                 i++; // Skips the key of the map.
             }
         }
+    }
+
+    /** Returns the full names of all properties of a type. An asterisk stands for the key of a map. */
+    static Stream<String> properties(String prefix, ResolvableType type) {
+        if (type.toClass() == Map.class) {
+            return properties(prefix + ".*", type.getGeneric(1));
+        }
+        return type.toClass().isRecord()
+                ? settings(type.toClass())
+                        .flatMap(setting -> properties(
+                                prefix + "." + name(setting), ResolvableType.forType(setting.getParameterizedType())))
+                : Stream.of(prefix);
     }
 
     private static Stream<Parameter> settings(Class<?> type) {

@@ -29,14 +29,14 @@ final class TaskPropertyCheck {
     private TaskPropertyCheck() {}
 
     /**
-     * Checks all property sources.
+     * Checks all property sources except the environment variables, which may belong to other programs.
      *
      * @param tasks the names of all tasks
      * @throws InvalidTaskException for the first invalid property
      */
     static void check(Environment environment, Collection<String> tasks) {
         ConfigurationPropertySources.get(environment).forEach(source -> {
-            if (source instanceof IterableConfigurationPropertySource iterable) {
+            if (source instanceof IterableConfigurationPropertySource iterable && !Variable.isEnvironment(source)) {
                 iterable.stream().filter(TASKS::isAncestorOf).forEach(property -> check(property, tasks));
             }
         });

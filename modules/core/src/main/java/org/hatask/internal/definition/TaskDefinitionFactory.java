@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -82,7 +83,7 @@ public final class TaskDefinitionFactory {
     private final UnaryOperator<String> placeholders;
     private final TaskDefaults defaults;
     private final UnaryOperator<Role> roles;
-    private final Map<String, TaskOverride> overrides;
+    private final Function<String, @Nullable TaskOverride> overrides;
     private final Balance defaultBalance;
     private final @Nullable Map<String, Integer> partitions;
 
@@ -90,7 +91,7 @@ public final class TaskDefinitionFactory {
      * @param placeholders resolves <code>${…}</code>
      * @param defaults the values for tasks whose annotation and configuration set none
      * @param roles maps a declared role to the effective role in this cluster's topology
-     * @param overrides {@code ha.tasks}, by task name
+     * @param overrides returns the properties below {@code ha.tasks} for a task name, or null if there are none
      * @param defaultBalance {@code ha.dispatch.balance}
      * @param partitions the configured partition counts, by group; null if the topology has no groups
      */
@@ -98,13 +99,13 @@ public final class TaskDefinitionFactory {
             UnaryOperator<String> placeholders,
             TaskDefaults defaults,
             UnaryOperator<Role> roles,
-            Map<String, TaskOverride> overrides,
+            Function<String, @Nullable TaskOverride> overrides,
             Balance defaultBalance,
             @Nullable Map<String, Integer> partitions) {
         this.placeholders = placeholders;
         this.defaults = defaults;
         this.roles = roles;
-        this.overrides = Map.copyOf(overrides);
+        this.overrides = overrides;
         this.defaultBalance = defaultBalance;
         this.partitions = partitions;
     }
@@ -227,7 +228,7 @@ public final class TaskDefinitionFactory {
             String declared = placeholders.apply(annotation.name());
             String prefix = declared.isBlank() ? beanName : declared;
             this.name = onMethod && !declared.isBlank() ? declared : prefix + "." + KotlinFunctions.name(method);
-            this.override = overrides.getOrDefault(name, TaskOverride.NONE);
+            this.override = or(overrides.apply(name), TaskOverride.NONE);
             this.schedules = AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class);
             this.where = "Method " + describe() + " of bean '" + beanName + "'";
         }

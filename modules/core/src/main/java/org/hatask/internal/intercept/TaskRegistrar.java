@@ -7,7 +7,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.InvalidTaskException;
@@ -47,34 +46,25 @@ public final class TaskRegistrar {
 
     private final ConfigurableListableBeanFactory beans;
     private final HaTaskBeanPostProcessor processor;
-    private final Set<String> configuredNames;
-    private final Map<String, LimitSettings> configuredLimits;
+    private final TaskProperties properties;
     private final @Nullable String onFailure;
-    private final Consumer<Set<String>> checkProperties;
     private volatile @Nullable TaskRegistry registry;
 
     /**
      * Creates the registrar.
      *
      * @param processor tests whether a class has tasks, and caches the result
-     * @param configuredNames the task names that appear below {@code ha.tasks}
-     * @param configuredLimits {@code ha.limits}, by limit name
      * @param onFailure {@code ha.durable.on-failure}, or null
-     * @param checkProperties checks the properties below {@code ha.tasks} against the names of all tasks
      */
     public TaskRegistrar(
             ConfigurableListableBeanFactory beans,
             HaTaskBeanPostProcessor processor,
-            Set<String> configuredNames,
-            Map<String, LimitSettings> configuredLimits,
-            @Nullable String onFailure,
-            Consumer<Set<String>> checkProperties) {
+            TaskProperties properties,
+            @Nullable String onFailure) {
         this.beans = beans;
         this.processor = processor;
-        this.configuredNames = configuredNames;
-        this.configuredLimits = configuredLimits;
+        this.properties = properties;
         this.onFailure = onFailure;
-        this.checkProperties = checkProperties;
     }
 
     /**
@@ -108,8 +98,7 @@ public final class TaskRegistrar {
                 tasks.forEach(task -> add(byName, task));
             }
         }
-        checkProperties.accept(byName.keySet());
-        for (String name : configuredNames) {
+        for (String name : properties.checkTasks(byName.keySet())) {
             if (!byName.containsKey(name)) {
                 log.warn(
                         "The properties under ha.tasks.\"[{}]\" have no effect, because there is no task of this "
@@ -118,8 +107,7 @@ public final class TaskRegistrar {
                         byName.keySet());
             }
         }
-        warnAboutUnknownLimits(byName.values());
-        registry = new TaskRegistry(byName.values(), configuredLimits, onFailure);
+        registry = new TaskRegistry(byName.values(), configuredLimits(byName.values()), onFailure);
         warnIfSchedulingIsOff();
     }
 
@@ -129,7 +117,8 @@ public final class TaskRegistrar {
         return isSchedulingOn() && (bean == null || !TestSupport.isMock(bean) || TestSupport.isSpy(bean));
     }
 
-    private boolean isSchedulingOn() {
+    /** Returns whether the application has {@code @EnableScheduling}. */
+    public boolean isSchedulingOn() {
         return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length > 0;
     }
 
@@ -145,14 +134,16 @@ public final class TaskRegistrar {
         }
     }
 
-    private void warnAboutUnknownLimits(Collection<TaskDefinition> tasks) {
+    /** Returns {@code ha.limits}, and warns about the names that no task uses. */
+    private Map<String, LimitSettings> configuredLimits(Collection<TaskDefinition> tasks) {
         List<String> known = tasks.stream()
                 .filter(TaskDefinition::isStored)
                 .flatMap(task -> Stream.ofNullable(task.flow().limit()))
                 .map(TaskLimit::name)
                 .distinct()
                 .toList();
-        for (String name : configuredLimits.keySet()) {
+        Map<String, LimitSettings> configured = properties.limits(known);
+        for (String name : configured.keySet()) {
             if (!known.contains(name)) {
                 log.warn(
                         "The properties under ha.limits.\"[{}]\" have no effect, because no durable or scheduled task has"
@@ -162,6 +153,7 @@ public final class TaskRegistrar {
                         known);
             }
         }
+        return configured;
     }
 
     /**

@@ -31,7 +31,7 @@ class FlowDeclarationTest {
                 text -> text.replace("${rate}", "100/1m"),
                 Tasks.DEFAULTS,
                 role -> role,
-                Map.of(),
+                any -> null,
                 Balance.ROUND_ROBIN,
                 Map.of());
         return new TaskRegistry(

@@ -64,7 +64,7 @@ class FollowUpCheckTest {
                 text -> text.replace("${close}", "close"),
                 Tasks.DEFAULTS,
                 role -> role,
-                overrides,
+                overrides::get,
                 Balance.ROUND_ROBIN,
                 Map.of());
         return new TaskRegistry(factory.definitions("jobs", Jobs.class).values(), Map.of(), defaultHandler);

@@ -73,7 +73,7 @@ class TaskDefinitionFactoryTest {
             text -> text.replace("${desk.timeout}", "7s"),
             Tasks.DEFAULTS,
             role -> role,
-            Map.of(),
+            any -> null,
             Balance.RANDOM,
             Map.of());
 
@@ -140,7 +140,7 @@ class TaskDefinitionFactoryTest {
                 text -> text.replace("${desk.timeout}", "7s"),
                 Tasks.DEFAULTS,
                 role -> role,
-                Map.of("desk.book", override),
+                Map.of("desk.book", override)::get,
                 Balance.RANDOM,
                 Map.of());
 
@@ -176,7 +176,7 @@ class TaskDefinitionFactoryTest {
                         "task.retry.delay", Objects.toString(delay, ""))))
                 .bindOrCreate("task", TaskOverride.class);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of(task, override), Balance.RANDOM, Map.of());
+                text -> text, Tasks.DEFAULTS, role -> role, Map.of(task, override)::get, Balance.RANDOM, Map.of());
 
         assertThat(byName(factory.definitions("retries", Retries.class))
                         .get(task)
@@ -219,7 +219,7 @@ class TaskDefinitionFactoryTest {
                         Duration.ofSeconds(1),
                         properties.bindOrCreate("all", TaskOverride.RetryOverride.class)),
                 role -> role,
-                Map.of("configured", properties.bindOrCreate("task", TaskOverride.class)),
+                Map.of("configured", properties.bindOrCreate("task", TaskOverride.class))::get,
                 Balance.RANDOM,
                 Map.of());
 
@@ -613,7 +613,7 @@ class TaskDefinitionFactoryTest {
                 null,
                 null);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted), Balance.RANDOM, Map.of());
+                text -> text, Tasks.DEFAULTS, role -> role, Map.of("desk.without", weighted)::get, Balance.RANDOM, Map.of());
 
         assertThat(byName(factory.definitions("desk", Keys.class))
                         .get("desk.without")
@@ -704,7 +704,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void aDefaultThatNeedsAKeyLeavesDurableTasksAlone() {
         TaskDefinitionFactory hashing = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of(), Balance.CONSISTENT_HASH, Map.of());
+                text -> text, Tasks.DEFAULTS, role -> role, any -> null, Balance.CONSISTENT_HASH, Map.of());
 
         assertThat(hashing.definitions("desk", Durable.class)).hasSize(1);
     }
@@ -712,7 +712,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void aDefaultThatNeedsAKeyLeavesTasksForTheMasterAlone() {
         TaskDefinitionFactory hashing = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of(), Balance.CONSISTENT_HASH, Map.of());
+                text -> text, Tasks.DEFAULTS, role -> role, any -> null, Balance.CONSISTENT_HASH, Map.of());
 
         assertThat(hashing.definitions("desk", MasterWithoutKey.class)).hasSize(1);
         assertThatExceptionOfType(InvalidTaskException.class)
@@ -748,7 +748,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void aTaskOfAGroupIsForAMasterAndHasItsKeyWhereThereAreSeveral() {
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of("accounts", 64));
+                text -> text, Tasks.DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of("accounts", 64));
 
         assertThat(factory.definitions("desk", Keyed.class).values())
                 .singleElement()
@@ -765,7 +765,7 @@ class TaskDefinitionFactoryTest {
     @Test
     void whereAnOperatorDecidesWhoIsMasterThereIsOneForAllGroups() {
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
-                text -> text, Tasks.DEFAULTS, role -> role, Map.of(), Balance.ROUND_ROBIN, null);
+                text -> text, Tasks.DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, null);
 
         assertThat(factory.definitions("desk", Keyed.class).values())
                 .extracting(TaskDefinition::group)
@@ -862,7 +862,7 @@ class TaskDefinitionFactoryTest {
                 text -> text,
                 Tasks.DEFAULTS,
                 role -> role,
-                Map.of("bank.book", withoutGroup),
+                Map.of("bank.book", withoutGroup)::get,
                 Balance.ROUND_ROBIN,
                 Map.of("accounts", 64));
 

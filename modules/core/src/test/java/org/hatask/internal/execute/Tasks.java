@@ -25,7 +25,7 @@ public final class Tasks {
     /** Returns the task of the only method with this name in the class. */
     public static TaskDefinition of(Class<?> beanClass, String methodName) {
         Map<Method, TaskDefinition> tasks = new TaskDefinitionFactory(
-                        text -> text, DEFAULTS, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of())
+                        text -> text, DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of())
                 .definitions("bean", beanClass);
         return tasks.entrySet().stream()
                 .filter(entry -> entry.getKey().getName().equals(methodName))

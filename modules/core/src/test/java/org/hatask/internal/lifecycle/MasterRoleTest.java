@@ -68,7 +68,7 @@ class MasterRoleTest {
                     text -> text,
                     Tasks.DEFAULTS,
                     role -> role,
-                    java.util.Map.of(),
+                    any -> null,
                     org.hatask.Balance.ROUND_ROBIN,
                     java.util.Map.of())
             .definitions("desk", SampleTasks.class)

@@ -45,7 +45,7 @@ class EntityParameterTest {
         TaskDefaults defaults =
                 new TaskDefaults(Duration.ofMinutes(10), Duration.ofSeconds(1), TaskOverride.RetryOverride.NONE);
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
-                text -> text, defaults, role -> role, Map.of(), Balance.ROUND_ROBIN, Map.of());
+                text -> text, defaults, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of());
 
         TaskWarnings.check(
                 Shipping.class, factory.definitions("shipping", Shipping.class).values());
