@@ -219,6 +219,7 @@ public final class HaReporter {
                 MissingLinks.findBlockedCalls(view, registry.get().all()),
                 durable.get(),
                 reachability.problems(),
+                SetupConcerns.unscheduledTasks(view, registry.get().all()),
                 supervisor.failure());
     }
 

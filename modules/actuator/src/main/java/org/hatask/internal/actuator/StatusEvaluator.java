@@ -69,6 +69,7 @@ final class StatusEvaluator {
      * @param blockedCalls the direct calls that this node cannot make for lack of links
      * @param durable the status of durable tasks, or null if the application has none
      * @param linkProblems the failed connections from and to this node
+     * @param unscheduledTasks the {@code @Scheduled} tasks of this node that no member schedules
      * @param engineFailure the failure of this node's engine, or null
      */
     record StatusInput(
@@ -90,6 +91,7 @@ final class StatusEvaluator {
             MissingLinks.@Nullable BlockedCalls blockedCalls,
             @Nullable DurableStatus durable,
             List<LinkProblem> linkProblems,
+            List<String> unscheduledTasks,
             Supervisor.@Nullable EngineFailure engineFailure) {}
 
     private StatusEvaluator(StatusInput input) {
@@ -127,6 +129,7 @@ final class StatusEvaluator {
                         "Restart or replace the node, or dismiss it if it is no longer needed"));
         checkFailures();
         concerns.addAll(new ComponentReporter(input).concerns());
+        SetupConcerns.addTo(concerns, input);
         LinkConcerns.addTo(concerns, input.linkProblems());
         concerns.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity =

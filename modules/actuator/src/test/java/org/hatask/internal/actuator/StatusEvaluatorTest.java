@@ -50,7 +50,8 @@ class StatusEvaluatorTest {
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable = new DurableStatus(
-            null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null, List.of());
+            null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, null, List.of(),
+            List.of());
 
     private Map<String, Integer> leads = Map.of();
     private Set<Role> storedRoles = Set.of();
@@ -77,6 +78,7 @@ class StatusEvaluatorTest {
                         MissingLabels.NONE,
                         null,
                         durable,
+                        List.of(),
                         List.of(),
                         null),
                 firstSeen);
@@ -320,6 +322,7 @@ class StatusEvaluatorTest {
                 0,
                 0,
                 null,
+                List.of(),
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -338,6 +341,7 @@ class StatusEvaluatorTest {
             CleanupBlocker blocker = new CleanupBlocker("the session with pid 7", Duration.ofSeconds(seconds), 50_000);
             durable = new DurableStatus(
                     null, null, Map.of(), List.of(), List.of(), List.of(), List.of(), List.of(), 0, 0, blocker,
+                    List.of(),
                     List.of());
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
@@ -361,6 +365,7 @@ class StatusEvaluatorTest {
                 0,
                 0,
                 null,
+                List.of(),
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -446,6 +451,7 @@ class StatusEvaluatorTest {
                         0,
                         0,
                         null,
+                        List.of(),
                         List.of());
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits the limits that the node declares for its stored tasks
  * @param components the node's {@code @MasterOnly} beans
  * @param hasTaskStore false if the node runs its schedules from the coordination store
+ * @param schedulingOff true if Spring's scheduling is not enabled, so that the node schedules none of its {@code @Scheduled} tasks
  * @param marks the evidence that the node should get less work
  */
 public record Node(
@@ -54,6 +55,7 @@ public record Node(
         List<TaskLimit> limits,
         NodeComponents components,
         boolean hasTaskStore,
+        boolean schedulingOff,
         NodeMarks marks) {
 
     public Node {
@@ -96,6 +98,7 @@ public record Node(
                 MissingLabels.NONE,
                 List.of(),
                 NodeComponents.NONE,
+                false,
                 false,
                 NodeMarks.NONE);
     }
@@ -186,6 +189,29 @@ public record Node(
         return copy(state, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, newMarks);
     }
 
+    public Node withSchedulingOff(boolean off) {
+        return new Node(
+                id,
+                incarnation,
+                uri,
+                state,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                tasks,
+                version,
+                links,
+                labels,
+                missingLabels,
+                limits,
+                components,
+                hasTaskStore,
+                off,
+                marks);
+    }
+
     private Node copy(
             NodeState newState,
             @Nullable Map<String, Integer> newTasks,
@@ -215,6 +241,7 @@ public record Node(
                 newLimits,
                 newComponents,
                 newHasTaskStore,
+                schedulingOff,
                 newMarks);
     }
 

@@ -265,7 +265,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         }
         Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
         cluster.identity.warnAboutDefaults(self, settings.manualElection());
-        return self.withTasks(NodeTasks.of(tasks().signatures())).withLimits(tasks().limits());
+        return self.withTasks(NodeTasks.of(tasks().signatures()))
+                .withLimits(tasks().limits())
+                .withSchedulingOff(!registrar.isSchedulingOn());
     }
 
     /** Returns the parts that a call passes through, together with the given parts of the module for durable tasks. */

@@ -23,6 +23,7 @@ import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.admin.BacklogMonitor;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.LongRunDetector;
+import org.hatask.internal.durable.admin.NonMemberWorkers;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.batch.Batches;
 import org.hatask.internal.durable.claim.TaskSignals;
@@ -90,6 +91,7 @@ final class DurableRuntime {
     private final ScheduledExecutorService housekeeping;
     private final ActivityRecorder activity;
     private final LongRunDetector longRuns;
+    private final NonMemberWorkers nonMembers;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
@@ -159,6 +161,8 @@ final class DurableRuntime {
         backlog = new BacklogMonitor(store, cluster, registry, dependencies.mastership(), activity);
 
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
+        nonMembers = new NonMemberWorkers(
+                store.workers(), cluster, () -> dependencies.coordination().session() != null, System::nanoTime);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -174,6 +178,8 @@ final class DurableRuntime {
         new PeriodicJob("count blocked tasks", backlog::refresh, polling, storeMonitor)
                 .scheduleScanEvery(MONITOR_INTERVAL);
         new PeriodicJob("find stuck batches", batches::refreshStuck, polling, storeMonitor)
+                .scheduleEvery(MONITOR_INTERVAL);
+        new PeriodicJob("find workers that are not members", nonMembers::refresh, polling, storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
@@ -284,7 +290,8 @@ final class DurableRuntime {
                 backlog.withoutKey(),
                 backlog.quarantined(),
                 storeMonitor.cleanupBlocker(),
-                worker.runner().failuresAfterCommit().recent());
+                worker.runner().failuresAfterCommit().recent(),
+                nonMembers.nodes());
     }
 
     void finish() {

@@ -548,7 +548,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
                                 ? null
                                 : new DurableStatus(
                                         null, null, Map.of(), List.of(), longRuns, failed, List.of(), List.of(), 0, 0,
-                                        null, List.of()));
+                                        null, List.of(), List.of()));
     }
 
     /** Returns the waiting tasks that no member of the cluster can execute, by name. */

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param quarantined a lower bound of the number of corrupt tasks and schedules
  * @param cleanupBlocker the old snapshot that slows down the task store; null if there is none
  * @param failuresAfterCommit the recent exceptions of tasks on this node whose success had already committed
+ * @param nonMembers the ids of the nodes that are {@linkplain NonMemberWorkers workers without being members}
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,
@@ -38,4 +39,5 @@ public record DurableStatus(
         long withoutKey,
         long quarantined,
         @Nullable CleanupBlocker cleanupBlocker,
-        List<FailuresAfterCommit.Failure> failuresAfterCommit) {}
+        List<FailuresAfterCommit.Failure> failuresAfterCommit,
+        List<String> nonMembers) {}

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.model;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 
 /** Stores the workers and their leases. {@link TaskStore} defines the terms, and its rules for threads and errors apply. */
@@ -64,6 +65,9 @@ public interface WorkerStore {
 
     /** Returns the incarnations of the registered workers. */
     Set<String> incarnations();
+
+    /** Returns the node ids of the registered workers whose lease has not expired, by incarnation. */
+    Map<String, String> liveNodes();
 
     /** Returns the workers whose registration was removed recently. */
     List<EndedWorker> endedWorkers();

@@ -5,6 +5,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.hatask.internal.durable.model.EndedWorker;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.WorkerStore;
@@ -137,6 +138,15 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
     @Override
     public Set<String> incarnations() {
         return active("incarnation");
+    }
+
+    @Override
+    public Map<String, String> liveNodes() {
+        String sql = "SELECT incarnation, node_id FROM {workers}" + ACTIVE + " AND lease_until > {now}";
+        return connections
+                .query(sql, Map.of(), row -> Map.entry(OneLine.of(row.getString(1)), OneLine.of(row.getString(2))))
+                .stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue, (first, second) -> first));
     }
 
     private Set<String> active(String column) {
