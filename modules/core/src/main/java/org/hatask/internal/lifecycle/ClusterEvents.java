@@ -157,7 +157,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     /** Logs and publishes a change in the health of a node, as observed by this node. */
     public void healthChanged(ClusterView view, Node node, NodeCondition before, NodeCondition after) {
         String reason = after.reason() == null ? "the node is healthy" : after.reason();
-        log.atLevel(isUnhealthy(after.status()) && !isUnhealthy(before.status()) ? Level.WARN : Level.INFO)
+        log.atLevel(needsWarning(after.status()) && !needsWarning(before.status()) ? Level.WARN : Level.INFO)
                 .log(
                         "Node {} of cluster '{}' is {} (was {}): {}",
                         node.id(),
@@ -169,10 +169,14 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
                 LocalCluster.toHaNode(view, node), before.status(), after.status(), reason, after.since()));
     }
 
-    private static boolean isUnhealthy(NodeHealthChangedEvent.Status status) {
+    /**
+     * A healthy node is unreachable for a moment if the first dial of a starting process is slow. A node that stays
+     * unreachable causes a warning of its own, either about its links or about its departure.
+     */
+    private static boolean needsWarning(NodeHealthChangedEvent.Status status) {
         return switch (status) {
-            case UNREACHABLE, SICK, SUSPECT -> true;
-            case UP, RAMPING, PROBING -> false;
+            case SICK, SUSPECT -> true;
+            case UP, RAMPING, PROBING, UNREACHABLE -> false;
         };
     }
 

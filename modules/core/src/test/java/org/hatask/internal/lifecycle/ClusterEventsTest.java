@@ -2,6 +2,7 @@ package org.hatask.internal.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -10,10 +11,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.MasterGainedEvent;
 import org.hatask.MasterLostEvent;
+import org.hatask.NodeHealthChangedEvent.Status;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.health.NodeCondition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests that hanging or failing application listeners do not block the engine. */
 class ClusterEventsTest {
@@ -77,6 +85,24 @@ class ClusterEventsTest {
     void close() {
         broker.complete(null);
         events.close();
+    }
+
+    /** The first dial of a starting process may be slow. */
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aNodeThatHasJustBecomeUnreachableCausesNoWarning(CapturedOutput output) {
+        Node node = aNode("n1", "a").build();
+
+        events.healthChanged(
+                new ClusterState(node, Runnable::run).view(),
+                node,
+                new NodeCondition(Status.UP, null, Instant.EPOCH),
+                new NodeCondition(Status.UNREACHABLE, "slow", Instant.EPOCH));
+
+        assertThat(output.getAll().lines().filter(line -> line.contains("is UNREACHABLE (was UP): slow")))
+                .singleElement()
+                .asString()
+                .contains("INFO");
     }
 
     @Test
