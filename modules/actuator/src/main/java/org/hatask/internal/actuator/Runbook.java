@@ -16,6 +16,7 @@ enum Runbook {
     NO_NODE_FOR_TASKS,
     MISSING_LABEL,
     CALLS_WITHOUT_LINK,
+    TASKS_NOT_SCHEDULED,
     DURABLE_STORE_SILENT,
     STORE_WENT_BACK,
     OLD_TRANSACTION,
@@ -31,6 +32,7 @@ enum Runbook {
     ROWS_QUARANTINED,
     COORDINATION_LOST,
     COORDINATION_PROBLEM,
+    WORKER_OUTSIDE_THE_CLUSTER,
     NODE_GONE,
     NODE_UNREACHABLE,
     NODE_SICK,
@@ -49,6 +51,7 @@ enum Runbook {
     /** The concerns which state that some work waits or fails, so that the summary must not say that all tasks can run. */
     private static final Set<Runbook> HOLDING_UP_WORK = EnumSet.of(
             MASTER_TASK_FAILING,
+            TASKS_NOT_SCHEDULED,
             TASKS_STALLED,
             SCHEDULE_STALLED,
             KEY_HALTED,

@@ -45,6 +45,7 @@ final class StatusEvaluator {
         }
         List<Concern> all = concerns.all();
         all.addAll(new ComponentReporter(input).concerns());
+        SetupConcerns.addTo(all, input);
         LinkConcerns.addTo(all, input.linkProblems());
         all.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity = all.isEmpty() ? Severity.INFO : all.get(0).severity();

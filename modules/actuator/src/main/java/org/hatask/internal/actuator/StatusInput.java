@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param blockedCalls the direct calls that this node cannot make for lack of links
  * @param durable the status of durable tasks, or null if the application has none
  * @param linkProblems the failed connections from and to this node
+ * @param unscheduledTasks the {@code @Scheduled} tasks of this node that no member schedules
  * @param engineFailure the failure of this node's engine, or null
  */
 record StatusInput(
@@ -52,6 +53,7 @@ record StatusInput(
         MissingLinks.@Nullable BlockedCalls blockedCalls,
         @Nullable DurableStatus durable,
         List<LinkProblem> linkProblems,
+        List<String> unscheduledTasks,
         Supervisor.@Nullable EngineFailure engineFailure) {
 
     boolean isMaster(HaReport.MemberInfo node) {

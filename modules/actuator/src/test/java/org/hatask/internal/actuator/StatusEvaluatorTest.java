@@ -64,6 +64,7 @@ class StatusEvaluatorTest {
             null,
             List.of(),
             Standstill.NONE,
+            List.of(),
             List.of());
 
     private Map<String, Integer> leads = Map.of();
@@ -93,6 +94,7 @@ class StatusEvaluatorTest {
                         MissingLabels.NONE,
                         null,
                         durable,
+                        List.of(),
                         List.of(),
                         null),
                 firstSeen);
@@ -338,6 +340,7 @@ class StatusEvaluatorTest {
                 null,
                 List.of(),
                 Standstill.NONE,
+                List.of(),
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -368,6 +371,7 @@ class StatusEvaluatorTest {
                     blocker,
                     List.of(),
                     Standstill.NONE,
+                    List.of(),
                     List.of());
 
             assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
@@ -393,6 +397,7 @@ class StatusEvaluatorTest {
                 null,
                 List.of(),
                 Standstill.NONE,
+                List.of(),
                 List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
@@ -481,6 +486,7 @@ class StatusEvaluatorTest {
                         null,
                         List.of(),
                         Standstill.NONE,
+                        List.of(),
                         List.of());
                 assertThat(evaluate(n1).since()).isEqualTo(begin);
                 now = now.plusSeconds(5);

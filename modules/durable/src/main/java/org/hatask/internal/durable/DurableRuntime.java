@@ -26,6 +26,7 @@ import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.admin.BacklogMonitor;
 import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.LongRunDetector;
+import org.hatask.internal.durable.admin.NonMemberWorkers;
 import org.hatask.internal.durable.admin.StandstillDetector;
 import org.hatask.internal.durable.admin.TaskFailures;
 import org.hatask.internal.durable.batch.Batches;
@@ -98,6 +99,7 @@ final class DurableRuntime {
     private final LongRunDetector longRuns;
     private final StandstillDetector standstills;
     private final StalledSchedules stalledSchedules;
+    private final NonMemberWorkers nonMembers;
 
     /** Starts the periodic jobs. The caller starts the {@link #worker}. */
     DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings) {
@@ -169,6 +171,8 @@ final class DurableRuntime {
         longRuns = new LongRunDetector(store, registry, schedules.schedules()::recentDurations);
         standstills = new StandstillDetector(store, registry, cluster::view, dependencies.verdict(), limits);
         stalledSchedules = new StalledSchedules(store);
+        nonMembers = new NonMemberWorkers(
+                store.workers(), cluster, () -> dependencies.coordination().session() != null, System::nanoTime);
 
         // The jobs have separate threads, so that no poll or housekeeping delays the recovery of a dead node's tasks,
         // and housekeeping delays no poll.
@@ -186,6 +190,8 @@ final class DurableRuntime {
         new PeriodicJob("find stalled schedules", stalledSchedules::check, polling, storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("find stuck batches", batches::refreshStuck, polling, storeMonitor)
+                .scheduleEvery(MONITOR_INTERVAL);
+        new PeriodicJob("find workers that are not members", nonMembers::refresh, polling, storeMonitor)
                 .scheduleEvery(MONITOR_INTERVAL);
         new PeriodicJob("count failures", manager::refreshFailures, polling, storeMonitor)
                 .scheduleEvery(FAILURE_REFRESH_INTERVAL);
@@ -310,7 +316,8 @@ final class DurableRuntime {
                 storeMonitor.cleanupBlocker(),
                 worker.runner().failuresAfterCommit().recent(),
                 standstills.standstill(),
-                stalledSchedules.found());
+                stalledSchedules.found(),
+                nonMembers.nodes());
     }
 
     void finish() {

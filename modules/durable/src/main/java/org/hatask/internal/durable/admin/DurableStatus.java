@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param failuresAfterCommit the recent exceptions of tasks on this node whose success had already committed
  * @param standstill the due tasks that nothing starts
  * @param stalledSchedules some of the schedules whose times pass without a run
+ * @param nonMembers the ids of the nodes that are {@linkplain NonMemberWorkers workers without being members}
  */
 public record DurableStatus(
         @Nullable TaskStoreOutage outage,
@@ -42,7 +43,8 @@ public record DurableStatus(
         @Nullable CleanupBlocker cleanupBlocker,
         List<FailuresAfterCommit.Failure> failuresAfterCommit,
         Standstill standstill,
-        List<StalledSchedule> stalledSchedules) {
+        List<StalledSchedule> stalledSchedules,
+        List<String> nonMembers) {
 
     /** Returns the status of a node that has schedules, but no task store. */
     public static DurableStatus withoutStore(
@@ -63,6 +65,7 @@ public record DurableStatus(
                 null,
                 List.of(),
                 Standstill.NONE,
-                stalledSchedules);
+                stalledSchedules,
+                List.of());
     }
 }
