@@ -41,9 +41,10 @@ public class Revaluations {
         this.node = node;
     }
 
-    /** Submits one task for each contract, and returns the id of the batch. */
-    public String start() {
-        return tasks.batch("revalue.total", () -> contracts.all().forEach(self::value));
+    /** Submits one task for each contract, up to the limit, and returns the id of the batch. */
+    public String start(int limit) {
+        return tasks.batch(
+                "revalue.total", () -> contracts.all().stream().limit(limit).forEach(self::value));
     }
 
     /** Values one contract. The low priority and the rate leave slots and processor time for trades. */

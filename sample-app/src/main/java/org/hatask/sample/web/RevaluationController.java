@@ -9,6 +9,7 @@ import org.springframework.http.HttpStatus;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.server.ResponseStatusException;
 
@@ -28,8 +29,11 @@ class RevaluationController {
     }
 
     @PostMapping("/revaluations")
-    Progress start() {
-        return progress(revaluations.start());
+    Progress start(@RequestParam(defaultValue = "" + Integer.MAX_VALUE) int limit) {
+        if (limit < 1) {
+            throw new ResponseStatusException(HttpStatus.BAD_REQUEST, "The limit must be at least 1, not " + limit);
+        }
+        return progress(revaluations.start(limit));
     }
 
     @GetMapping("/revaluations/{id}")
