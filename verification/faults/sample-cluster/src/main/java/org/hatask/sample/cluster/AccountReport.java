@@ -48,12 +48,6 @@ final class AccountReport {
                 .toList();
     }
 
-    /** Returns whether other nodes have booked a trade for every account of the killed node. */
-    boolean isTakenOver() {
-        return accounts(true).stream().allMatch(account -> bookings(account).stream()
-                .anyMatch(call -> !call.ranOn().equals(victim)));
-    }
-
     private List<Call> bookings(String account) {
         return after.getOrDefault(account, List.of());
     }

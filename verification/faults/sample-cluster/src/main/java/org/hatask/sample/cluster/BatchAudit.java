@@ -10,7 +10,6 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
-import org.hatask.support.Polling;
 
 /** Starts a revaluation, which is a batch with one task per contract, and checks its total. Used by one thread. */
 final class BatchAudit {
@@ -19,6 +18,7 @@ final class BatchAudit {
     private final DeskClient client;
     private final int contracts;
     private final String id;
+    private long valued;
     private long valuedAtKill;
 
     /** @throws ClusterException if the node does not start the batch */
@@ -27,7 +27,7 @@ final class BatchAudit {
         this.client = client;
         this.contracts = contracts;
         try {
-            DeskClient.Response response = client.revalue(node);
+            DeskClient.Response response = client.revalue(node, contracts);
             if (!response.isOk()) {
                 throw new IOException(response.toString());
             }
@@ -37,20 +37,31 @@ final class BatchAudit {
         }
     }
 
-    /** Waits until some contracts are valued. Reads the counts of the batch, because counting its tasks would slow the database. */
+    /** Waits until some contracts are valued. */
     void awaitProgress(URI node, Duration timeout) {
-        Polling.until(timeout, () -> client.revaluation(node, id).path("open").asInt(contracts) <= contracts * 0.95);
+        Progress.until(timeout, () -> countValued(node), () -> countValued(node) >= contracts * 0.05);
     }
 
-    /** Records the progress right after the kill, and returns the number of valued contracts. */
-    long recordKill() {
+    /** Waits until the batch has its total. */
+    void awaitTotal(URI node, Duration timeout) {
+        Progress.until(timeout, () -> countValued(node), () -> client.revaluation(node, id)
+                .hasNonNull("total"));
+    }
+
+    /** Reads the counts of the batch, because counting its tasks would slow the database. Keeps the count if there is no response. */
+    private long countValued(URI node) {
+        valued = Math.max(
+                valued, contracts - client.revaluation(node, id).path("open").asInt(contracts));
+        return valued;
+    }
+
+    /** Records the progress right after the kill. */
+    void recordKill() {
         valuedAtKill = tasks("revalue").getOrDefault("SUCCEEDED", 0L);
-        return valuedAtKill;
     }
 
-    /** Waits for the total, and compares it with the prices that direct calls have returned. */
-    void verify(URI node, Collection<Double> prices, Duration timeout, Verdict verdict) {
-        Polling.until(timeout, () -> client.revaluation(node, id).hasNonNull("total"));
+    /** Compares the total with the prices that direct calls have returned. */
+    void verify(URI node, Collection<Double> prices, Verdict verdict) {
         JsonNode revaluation = client.revaluation(node, id);
         BigDecimal expected = prices.stream()
                 .map(BigDecimal::valueOf)

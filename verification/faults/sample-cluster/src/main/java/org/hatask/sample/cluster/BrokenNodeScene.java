@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.hatask.support.Polling;
 
@@ -15,34 +14,42 @@ import org.hatask.support.Polling;
  */
 record BrokenNodeScene(NodeProcess node, NodeProcess observer, Load load, Timeline timeline) {
 
-    private static final Duration TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Progress.TIMEOUT;
     private static final DeskClient CLIENT = new DeskClient(TIMEOUT);
 
     /** Breaks and repairs the node. The drill's other checks show that no call or task has failed meanwhile. */
     void play(Verdict verdict) {
-        long accounts = countBookedAccounts(Instant.MIN);
+        long accounts = load.countBookedAccounts(Instant.MIN);
         node.breakDisk();
         Instant broken = Instant.now();
         timeline.add(broken, node.id() + " has lost its disk, and every task there throws");
 
+        timeline.waitingFor("the other nodes to do the work of " + node.id());
         Polling.until(TIMEOUT, () -> !findings().isEmpty());
         List<String> findings = findings();
         verdict.check(!findings.isEmpty(), "the status named the broken node", node.id());
         findings.forEach(finding -> timeline.add(observer.id() + " reports: " + finding));
         verdict.check(
-                Polling.until(TIMEOUT, () -> countBookedAccounts(broken) == accounts)
-                        && successesSince(broken).noneMatch(this::ranOnTheNode),
+                Progress.until(
+                                TIMEOUT,
+                                () -> load.countBookedAccounts(broken),
+                                () -> load.countBookedAccounts(broken) == accounts)
+                        && load.successesSince(broken).noneMatch(this::ranOnTheNode),
                 "the other nodes did the work of the broken node",
-                successesSince(broken).count() + " calls for " + countBookedAccounts(broken) + " of " + accounts
-                        + " accounts");
+                load.successesSince(broken).count() + " calls for " + load.countBookedAccounts(broken) + " of "
+                        + accounts + " accounts");
 
         node.repairDisk();
         Instant repaired = Instant.now();
         timeline.add(repaired, node.id() + " is repaired");
+        timeline.waitingFor(node.id() + " to get work again");
         boolean returned = Polling.until(
                 TIMEOUT,
-                () -> successesSince(repaired).anyMatch(this::ranOnTheNode)
+                () -> load.successesSince(repaired).anyMatch(this::ranOnTheNode)
                         && findings().isEmpty());
+        if (returned) {
+            timeline.add(node.id() + " gets work again");
+        }
         verdict.check(
                 returned,
                 "the repaired node got work again, without a restart",
@@ -60,19 +67,6 @@ record BrokenNodeScene(NodeProcess node, NodeProcess observer, Load load, Timeli
                 .map(finding -> node.id() + " is " + finding.path("kind").asText() + ": "
                         + finding.path("reason").asText())
                 .toList();
-    }
-
-    private long countBookedAccounts(Instant since) {
-        return successesSince(since)
-                .filter(call -> call.kind() == Load.Kind.BOOK)
-                .map(Load.Call::account)
-                .distinct()
-                .count();
-    }
-
-    private Stream<Load.Call> successesSince(Instant since) {
-        return load.calls().stream()
-                .filter(call -> !call.failed() && call.start().isAfter(since));
     }
 
     private boolean ranOnTheNode(Load.Call call) {

@@ -13,7 +13,7 @@ import org.hatask.support.process.JavaProcess;
 public final class ClusterTool {
 
     private static final String USAGE = """
-            Usage: sample-app/cluster up | drill [--coordination=zookeeper|jdbc] [--session-timeout=6s] [--callers=16] [--bookers=12]
+            Usage: sample-app/cluster up | drill [--coordination=zookeeper|jdbc] [--session-timeout=6s] [--callers=4] [--bookers=12]
                    sample-app/cluster kill | pause | resume | stop | start  n1 | n2 | n3 | database
                    sample-app/cluster break | repair  n1 | n2 | n3
 
@@ -21,6 +21,8 @@ public final class ClusterTool {
               drill   starts the same cluster, kills the master and breaks a node under load, and checks the calls and the trades
               kill …  sends SIGKILL, SIGSTOP, SIGCONT or SIGTERM to a process of the running cluster, or restarts it
               break   removes the disk of a running node, so that every task on that node throws; repair restores the disk
+              --all-checks
+                      makes drill print its statistics and every check, not only the failed ones
               --idle  makes up send no requests of its own
               --coordination=jdbc
                       coordinates through the database instead of ZooKeeper
@@ -30,6 +32,8 @@ public final class ClusterTool {
               DESK_DB_URL, DESK_DB_USER, DESK_DB_PASSWORD
                             a PostgreSQL database to use instead of the built-in H2, e.g. jdbc:postgresql://localhost/desk
             """;
+
+    private static final String ALL_CHECKS = "--all-checks";
 
     private final Map<String, String> environment;
     private final List<String> arguments;
@@ -52,13 +56,14 @@ public final class ClusterTool {
             System.err.print(USAGE);
             return 2;
         }
-        try (DeskCluster cluster = cluster()) {
-            addShutdownHook(cluster);
+        try (Timeline timeline = new Timeline(System.out);
+                DeskCluster cluster = cluster()) {
+            addShutdownHook(cluster, timeline);
             if (command.equals("up")) {
-                up(cluster);
+                up(cluster, timeline);
                 return 0;
             }
-            return drill(cluster);
+            return drill(cluster, timeline);
         } catch (ClusterException e) {
             // After Ctrl-C, the nodes are expected to exit.
             if (!isStopping()) {
@@ -68,9 +73,9 @@ public final class ClusterTool {
         }
     }
 
-    private void addShutdownHook(DeskCluster cluster) {
+    private void addShutdownHook(DeskCluster cluster, Timeline timeline) {
         try {
-            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(cluster), "stop-cluster"));
+            Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(cluster, timeline), "stop-cluster"));
         } catch (IllegalStateException e) {
             throw new ClusterException("The cluster was stopped before it had started");
         }
@@ -80,7 +85,8 @@ public final class ClusterTool {
      * Stops following the logs before stopping the cluster. The nodes that stop last lose their ZooKeeper quorum and report an outage,
      * which is of no interest when the whole cluster is removed.
      */
-    private void stop(DeskCluster cluster) {
+    private void stop(DeskCluster cluster, Timeline timeline) {
+        timeline.close();
         synchronized (this) {
             stopping = true;
             if (cluster.processes().stream().anyMatch(JavaProcess::isAlive)) {
@@ -115,6 +121,8 @@ public final class ClusterTool {
             // timing. The nodes report the same event in one line.
             properties.add("--logging.level.org.apache.zookeeper=OFF");
             properties.add("--logging.level.org.apache.curator=OFF");
+        } else {
+            properties.add(Drill.BATCH_RATE);
         }
         if (hasVisitors()) {
             // A line for each settlement would hide the events of the cluster.
@@ -124,15 +132,16 @@ public final class ClusterTool {
         if (!session.isEmpty()) {
             properties.add("--ha.coordination.session-timeout=" + session);
         }
-        if (option("coordination", "zookeeper").equals("jdbc")) {
+        if (!hasZooKeeper()) {
             return DeskCluster.withDatabase(directory, ports, configured, properties);
         }
         return DeskCluster.withEmbeddedQuorum(directory, ports, configured, properties);
     }
 
-    private void up(DeskCluster cluster) throws IOException {
+    private void up(DeskCluster cluster, Timeline timeline) throws IOException {
         System.out.println("Starting " + Ports.NODES + " nodes; their logs are in " + cluster.directory());
         cluster.start();
+        timeline.close();
         if (hasVisitors()) {
             DeskClient client = new DeskClient(Duration.ofMinutes(5));
             cluster.nodes().forEach(node -> new Visitors(client, node.uri()).start());
@@ -171,15 +180,35 @@ public final class ClusterTool {
         return true;
     }
 
-    private int drill(DeskCluster cluster) {
-        int callers = Integer.parseInt(option("callers", "16"));
+    private int drill(DeskCluster cluster, Timeline timeline) {
+        int callers = Integer.parseInt(option("callers", "4"));
         int bookers = Integer.parseInt(option("bookers", "12"));
-        Verdict verdict = new Drill(cluster, System.out, callers, bookers).run();
-        if (!verdict.passed()) {
-            cluster.keepDirectory();
-            System.out.println("The logs are kept in " + cluster.directory());
+        DrillSummary summary = new DrillSummary(System.out, arguments.contains(ALL_CHECKS), hasZooKeeper());
+        Verdict verdict = new Verdict();
+        boolean passed = false;
+        try {
+            Drill.Result result = new Drill(cluster, timeline, verdict, callers, bookers).run();
+            timeline.close();
+            summary.print(result, verdict, timeline.elapsed());
+            passed = verdict.passed();
+            return passed ? 0 : 1;
+        } catch (ClusterException e) {
+            timeline.close();
+            if (!isStopping()) {
+                summary.printAbort(e.getMessage(), verdict);
+            }
+            return 2;
+        } finally {
+            if (!passed && !isStopping() && cluster.keepDirectory()) {
+                System.out.println("The logs are kept in " + cluster.directory());
+            }
+            // The checks are done, and a graceful stop of all nodes can take 20s.
+            cluster.nodes().forEach(NodeProcess::kill);
         }
-        return verdict.passed() ? 0 : 1;
+    }
+
+    private boolean hasZooKeeper() {
+        return option("coordination", "zookeeper").equals("zookeeper");
     }
 
     private boolean hasVisitors() {
@@ -190,7 +219,7 @@ public final class ClusterTool {
         return arguments.stream()
                 .skip(1)
                 .anyMatch(argument -> !argument.matches(
-                        "--(idle|coordination=(zookeeper|jdbc)|session-timeout=\\w+|callers=\\d+|bookers=\\d+)"));
+                        "--(idle|all-checks|coordination=(zookeeper|jdbc)|session-timeout=\\w+|callers=\\d+|bookers=\\d+)"));
     }
 
     private String option(String name, String defaultValue) {

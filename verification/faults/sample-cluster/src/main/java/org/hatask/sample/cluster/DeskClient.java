@@ -59,8 +59,8 @@ final class DeskClient {
     }
 
     /** @throws IOException if there was no response; the revaluation may have started */
-    Response revalue(URI node) throws IOException {
-        return send(request(node, "/revaluations", timeout)
+    Response revalue(URI node, int contracts) throws IOException {
+        return send(request(node, "/revaluations?limit=" + contracts, timeout)
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build());
     }

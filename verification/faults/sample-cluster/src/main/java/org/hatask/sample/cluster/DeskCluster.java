@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -19,7 +20,6 @@ import org.springframework.util.FileSystemUtils;
  */
 final class DeskCluster implements AutoCloseable {
 
-    private static final Duration START = Duration.ofSeconds(240);
     private static final Duration STOP = Duration.ofSeconds(20);
 
     private final Path directory;
@@ -28,7 +28,7 @@ final class DeskCluster implements AutoCloseable {
     private final Database database;
     private final List<NodeProcess> nodes;
     private boolean ownsDirectory;
-    private volatile boolean keepDirectory;
+    private boolean keepDirectory;
     private boolean closed;
 
     private DeskCluster(
@@ -129,9 +129,10 @@ final class DeskCluster implements AutoCloseable {
         return directory;
     }
 
-    /** Keeps the directory with the logs after the cluster is closed. */
-    void keepDirectory() {
+    /** Keeps the directory with the logs after the cluster is closed. Returns false if there are no logs. */
+    synchronized boolean keepDirectory() {
         keepDirectory = true;
+        return ownsDirectory && !closed;
     }
 
     /** Starts all processes and waits until the nodes are ready. */
@@ -141,7 +142,38 @@ final class DeskCluster implements AutoCloseable {
             database.requireReachable();
         }
         launch();
-        nodes.forEach(node -> node.awaitReady(START));
+        awaitReady(nodes);
+    }
+
+    /**
+     * Waits until these starting nodes are ready. The progress of any of them counts, because they can wait for each other.
+     *
+     * @throws ClusterException if one of the nodes exits, or if their logs show no more progress
+     */
+    static void awaitReady(List<NodeProcess> starting) {
+        for (NodeProcess node : starting) {
+            boolean ended = Progress.until(
+                    Progress.TIMEOUT,
+                    () -> starting.stream()
+                            .mapToLong(NodeProcess::startupProgress)
+                            .sum(),
+                    () -> node.isReady() || findExited(starting).isPresent());
+            findExited(starting).ifPresent(exited -> {
+                throw new ClusterException(exited.name() + " exited with status " + exited.exitStatus()
+                        + " during its start." + exited.logTail());
+            });
+            if (!ended) {
+                throw new ClusterException(node.id() + " is not ready, and has logged nothing new for "
+                        + Progress.TIMEOUT.toSeconds() + "s." + node.process().logTail());
+            }
+        }
+    }
+
+    private static Optional<JavaProcess> findExited(List<NodeProcess> nodes) {
+        return nodes.stream()
+                .map(NodeProcess::process)
+                .filter(process -> !process.isAlive())
+                .findFirst();
     }
 
     private synchronized void launch() {

@@ -1,8 +1,10 @@
 package org.hatask.sample.cluster;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -10,6 +12,8 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.IntSummaryStatistics;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
@@ -18,28 +22,43 @@ import org.hatask.sample.pricing.Contracts;
 import org.hatask.sample.pricing.OptionContract;
 import org.hatask.support.Polling;
 
-/** Kills the master under load, restarts it, breaks another node, and checks that no call failed, no trade was lost, no finished step ran again and a batch has the right total. */
+/**
+ * Kills the master under load, restarts it, breaks another node, and checks that no call failed, no trade was lost, no finished step ran
+ * again and a batch has the right total. The load is light, because all processes share one machine. Runs once.
+ */
 final class Drill {
 
-    private static final Duration BEFORE_KILL = Duration.ofSeconds(5);
-    private static final Duration AFTER_TAKEOVER = Duration.ofSeconds(5);
-    private static final Duration AFTER_RETURN = Duration.ofSeconds(5);
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final Duration ALL_CONTRACTS_TIMEOUT = Duration.ofSeconds(180);
-    private static final Duration START = Duration.ofSeconds(240);
-    private static final Duration BETWEEN_BOOKINGS = Duration.ofMillis(400);
+    /** Slows the batch down to 30s, so that the kill happens in its middle on a fast machine too. */
+    static final String BATCH_RATE = "--ha.limits.revalue.rate=10/1s";
 
-    /** All nodes share one machine. Without this delay the callers would leave no CPU time to restart a node. */
-    private static final Duration BETWEEN_VALUATIONS = Duration.ofMillis(150);
+    private static final int CONTRACTS = 300;
+    private static final Duration TIMEOUT = Progress.TIMEOUT;
+    private static final Duration BETWEEN_SCENES = Duration.ofSeconds(3);
+    private static final Duration BETWEEN_BOOKINGS = Duration.ofSeconds(2);
+    private static final Duration BETWEEN_VALUATIONS = Duration.ofMillis(300);
+
+    /** The status is expensive, and its history includes the masters between two polls. */
+    private static final Duration BETWEEN_STATUS_REQUESTS = Duration.ofSeconds(1);
 
     private final DeskCluster cluster;
-    private final PrintStream out;
+    private final Timeline timeline;
+    private final Verdict verdict;
     private final int pricers;
     private final int bookers;
 
-    Drill(DeskCluster cluster, PrintStream out, int pricers, int bookers) {
+    /**
+     * The result of a drill that has reached its end.
+     *
+     * @param summary the main results in a few sentences, which are true only if all checks have passed
+     * @param statistics tables of the calls, the accounts and the masters
+     */
+    record Result(List<String> summary, String statistics) {}
+
+    /** @param verdict receives the checks */
+    Drill(DeskCluster cluster, Timeline timeline, Verdict verdict, int pricers, int bookers) {
         this.cluster = cluster;
-        this.out = out;
+        this.timeline = timeline;
+        this.verdict = verdict;
         this.pricers = pricers;
         this.bookers = bookers;
     }
@@ -47,100 +66,139 @@ final class Drill {
     /**
      * Starts the cluster and runs the drill. Leaves the cluster running.
      *
-     * @throws ClusterException if the drill cannot be run
+     * @throws ClusterException if the drill cannot continue
      */
-    Verdict run() {
+    Result run() {
         requireEmptyFence();
-        out.println("Starting " + Ports.NODES + " nodes; their logs are in " + cluster.directory());
+        timeline.add("starting " + Ports.NODES + " nodes; their logs are in " + cluster.directory());
         cluster.start();
-        Contracts contracts = new Contracts();
-        Timeline timeline = new Timeline(out);
-        try (MasterMonitor watch = new MasterMonitor(
-                        cluster.targets(),
-                        Duration.ofMillis(100),
-                        seen -> timeline.add(
-                                seen.at(),
-                                seen.master() + " is master of epoch " + seen.epoch() + ", first seen by "
-                                        + seen.seenBy()));
+        List<String> contracts = new Contracts()
+                .all().stream().limit(CONTRACTS).map(OptionContract::id).toList();
+        try (MasterMonitor watch = new MasterMonitor(cluster.targets(), BETWEEN_STATUS_REQUESTS, seen -> {});
                 Rotation rotation = new Rotation(cluster.targets());
-                Load load = new Load(
-                        rotation,
-                        new DeskClient(Duration.ofSeconds(20)),
-                        contracts.all().stream().map(OptionContract::id).toList())) {
-            return drill(watch, rotation, load, contracts.all().size(), timeline);
+                Load load = new Load(rotation, new DeskClient(Duration.ofSeconds(20)), contracts)) {
+            return drill(watch, rotation, load);
         }
     }
 
-    private Verdict drill(MasterMonitor watch, Rotation rotation, Load load, int contracts, Timeline timeline) {
-        Observation old = awaitAgreement(watch);
-        timeline.add("all nodes are ready and agree on " + old.master() + " as master of epoch " + old.epoch());
-
-        Instant start = Instant.now();
-        load.pricing(pricers, BETWEEN_VALUATIONS).booking(bookers, BETWEEN_BOOKINGS);
-        timeline.add(pricers + " callers price " + contracts + " contracts, " + bookers
-                + " book trades, each for one account");
+    private Result drill(MasterMonitor watch, Rotation rotation, Load load) {
         DeskClient client = new DeskClient(TIMEOUT);
-        boolean spread = Polling.until(
-                TIMEOUT, () -> client.ha(cluster.node(old.master()).uri())
-                        .filter(Drill::isSpread)
-                        .isPresent());
-        if (!spread) {
-            throw new ClusterException(
-                    "The accounts are not evenly distributed over the nodes after " + TIMEOUT.toSeconds() + "s.");
-        }
-        Polling.pause(BEFORE_KILL);
+        Instant start = startLoad(watch, client, load);
 
+        timeline.waitingFor("a payout and a batch to start");
+        // The batch has a low priority, so on a slow machine the trades would leave it no slot.
+        load.trickle(true);
         NodeProcess victim = cluster.node(awaitAgreement(watch).master());
         PayoutAudit payout = PayoutAudit.start(cluster.database(), client, victim.uri(), TIMEOUT);
         timeline.add(victim.id() + " has finished the first of the two steps of a payout");
-        BatchAudit batch = new BatchAudit(cluster.database(), client, victim.uri(), contracts);
-        timeline.add(victim.id() + " has submitted a batch that values " + contracts + " contracts");
+        BatchAudit batch = new BatchAudit(cluster.database(), client, victim.uri(), CONTRACTS);
+        timeline.add(victim.id() + " has submitted a batch that values " + CONTRACTS + " contracts");
         batch.awaitProgress(victim.uri(), TIMEOUT);
+        load.trickle(false);
         long oldEpoch = watch.first().lastKey();
         Instant killed = Instant.now();
+        timeline.add(killed, "kill -9 of the master " + victim.id());
+        timeline.waitingFor("a new master");
         victim.kill();
-        timeline.add(killed, "kill -9 of " + victim.id() + ", master of epoch " + oldEpoch);
-        timeline.add("the batch has valued " + batch.recordKill() + " contracts so far");
-
-        Polling.until(TIMEOUT, () -> watch.after(oldEpoch).isPresent());
-        Polling.until(TIMEOUT, () -> new AccountReport(load.calls(), victim.id(), killed, Instant.MAX).isTakenOver());
-        timeline.add("other nodes have booked for all accounts of " + victim.id());
-        Polling.pause(AFTER_TAKEOVER);
+        batch.recordKill();
+        String takeover = awaitTakeover(watch, load, oldEpoch, killed);
 
         Instant returned = Instant.now();
-        timeline.add(returned, victim.id() + " is restarting");
-        victim.start();
-        victim.awaitReady(START);
-        Polling.until(TIMEOUT, () -> rotation.contains(victim.id()));
-        Instant back = Instant.now();
-        timeline.add(back, victim.id() + " is ready and accepts calls again");
-        Polling.pause(AFTER_RETURN);
+        Instant back = restart(victim, rotation, load);
+        NodeProcess worker = otherWorker(watch, victim);
         Instant broken = Instant.now();
-        Verdict verdict = new Verdict();
-        new BrokenNodeScene(otherWorker(watch, victim), victim, load, timeline).play(verdict);
-        Polling.until(ALL_CONTRACTS_TIMEOUT, () -> load.valued() == contracts);
+        new BrokenNodeScene(worker, victim, load, timeline).play(verdict);
+
+        timeline.waitingFor(() -> "the remaining prices: " + load.valued() + " of " + CONTRACTS + " are done");
+        Progress.until(TIMEOUT, load::valued, () -> load.valued() == CONTRACTS);
         load.close();
         Instant end = Instant.now();
         timeline.add("all callers have finished");
-
-        DrillReport report = new DrillReport(load.calls(), start, killed, back, broken, end);
-        TradeAudit audit = TradeAudit.of(cluster.database());
+        timeline.waitingFor("the batch and the confirmations of the trades");
+        batch.awaitTotal(victim.uri(), TIMEOUT);
         ConfirmationAudit confirmations = ConfirmationAudit.whenDone(cluster.database(), TIMEOUT);
-        timeline.add("all confirmations are done");
+
+        timeline.waitingFor("the checks");
+        DrillReport report = new DrillReport(load.calls(), start, killed, back, broken, end);
+        TradeAudit trades = TradeAudit.of(cluster.database());
         AccountReport accounts = new AccountReport(load.calls(), victim.id(), killed, returned);
-        report.print(out, ids());
-        accounts.print(out);
-        printMasters(watch, oldEpoch, killed);
-        verify(watch, load, audit, report, contracts, oldEpoch, verdict);
+        verify(watch, load, trades, report, oldEpoch);
         accounts.verify(verdict);
         confirmations.verify(verdict);
-        batch.verify(victim.uri(), load.prices(), ALL_CONTRACTS_TIMEOUT, verdict);
+        batch.verify(victim.uri(), load.prices(), verdict);
         payout.verify(victim, TIMEOUT, verdict);
         FeedAudit.of(cluster.database()).verify(watch.masters(), oldEpoch, verdict);
-        out.println();
-        out.println("Verdict");
-        verdict.print(out);
-        return verdict;
+
+        List<String> summary = List.of(
+                "The master " + victim.id() + " was killed, and " + takeover + ".",
+                "None of the " + load.calls().size() + " calls failed. The slowest call took "
+                        + Timeline.seconds(report.longestCall()) + ".",
+                "Each of the " + trades.rows().size() + " trades was stored once and confirmed once.",
+                "A batch of " + CONTRACTS + " tasks continued after the kill, and its total is correct.",
+                "A payout continued on another node, and did not repeat its finished step.",
+                worker.id() + " lost its disk, and the other nodes did its work until the repair.");
+        return new Result(summary, statistics(report, accounts, watch));
+    }
+
+    /** Starts the callers when the cluster is stable, and returns that time after each account has a trade. */
+    private Instant startLoad(MasterMonitor watch, DeskClient client, Load load) {
+        timeline.waitingFor("the nodes to elect a master and to share the accounts");
+        NodeProcess master = cluster.node(awaitAgreement(watch).master());
+        timeline.add("all nodes are ready, and " + master.id() + " is the master");
+        if (!Polling.until(
+                TIMEOUT, () -> client.ha(master.uri()).filter(Drill::isSpread).isPresent())) {
+            throw new ClusterException(
+                    "The accounts are not evenly distributed over the nodes after " + TIMEOUT.toSeconds() + "s.");
+        }
+        Instant start = Instant.now();
+        load.pricing(pricers, BETWEEN_VALUATIONS).booking(bookers, BETWEEN_BOOKINGS);
+        timeline.add(pricers + " callers price contracts, and " + bookers + " callers book trades");
+        awaitBookings(load, start);
+        letCallsRun();
+        return start;
+    }
+
+    /** Waits for the next master and for new trades. Returns the result in words. */
+    private String awaitTakeover(MasterMonitor watch, Load load, long oldEpoch, Instant killed) {
+        Optional<Observation> next = Polling.untilPresent(TIMEOUT, () -> watch.after(oldEpoch));
+        Instant since = next.flatMap(Observation::since).orElseGet(Instant::now);
+        String takeover = next.map(
+                        seen -> seen.master() + " took over after " + Timeline.seconds(Duration.between(killed, since)))
+                .orElse("no node took over");
+        timeline.add(since, takeover);
+        if (awaitBookings(load, killed)) {
+            timeline.add("the remaining nodes book trades for all accounts");
+        }
+        letCallsRun();
+        return takeover;
+    }
+
+    private void letCallsRun() {
+        timeline.waitingFor("more calls");
+        Polling.pause(BETWEEN_SCENES);
+    }
+
+    private boolean awaitBookings(Load load, Instant since) {
+        timeline.waitingFor(() -> "a new trade in each account; " + load.countBookedAccounts(since) + " of " + bookers
+                + " have one");
+        return Progress.until(
+                TIMEOUT, () -> load.countBookedAccounts(since), () -> load.countBookedAccounts(since) == bookers);
+    }
+
+    /** Returns when the node accepted calls again. The callers slow down meanwhile, to leave the processors to the starting JVM. */
+    private Instant restart(NodeProcess node, Rotation rotation, Load load) {
+        timeline.add(node.id() + " is restarting");
+        timeline.waitingFor(() -> node.id() + " to start; " + load.calls().size() + " calls so far");
+        load.trickle(true);
+        node.start();
+        DeskCluster.awaitReady(List.of(node));
+        Polling.until(TIMEOUT, () -> rotation.contains(node.id()));
+        load.trickle(false);
+        Instant back = Instant.now();
+        timeline.add(back, node.id() + " accepts calls again");
+        awaitBookings(load, back);
+        letCallsRun();
+        return back;
     }
 
     /** Returns whether the accounts are evenly distributed. Until then they move between nodes without any failure. */
@@ -162,37 +220,30 @@ final class Drill {
     private Observation awaitAgreement(MasterMonitor watch) {
         return watch.awaitAgreement(ids(), 0, TIMEOUT)
                 .orElseThrow(() -> new ClusterException("The nodes do not agree on a master within "
-                        + TIMEOUT.toSeconds() + "s. See their /actuator/ha and their logs in " + cluster.directory()));
+                        + TIMEOUT.toSeconds() + "s."));
     }
 
-    private void printMasters(MasterMonitor watch, long oldEpoch, Instant killed) {
+    private String statistics(DrillReport report, AccountReport accounts, MasterMonitor watch) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(text, true, StandardCharsets.UTF_8);
+        report.print(out, ids());
+        accounts.print(out);
         out.println();
         out.println("Masters");
         watch.first()
                 .forEach((epoch, seen) -> out.println("  epoch " + epoch + "  "
                         + String.join(", ", watch.masters().get(epoch))
                         + seen.since().map(since -> "  since " + since).orElse("")));
-        watch.history().forEach(entry -> out.println("  history  " + entry));
-        watch.after(oldEpoch)
-                .ifPresent(next ->
-                        out.println("  without a master for " + Timeline.seconds(Duration.between(killed, next.at()))
-                                + " (from the kill to the first report of a new master)"));
+        return text.toString(StandardCharsets.UTF_8);
     }
 
-    private void verify(
-            MasterMonitor watch,
-            Load load,
-            TradeAudit audit,
-            DrillReport report,
-            int contracts,
-            long oldEpoch,
-            Verdict verdict) {
+    private void verify(MasterMonitor watch, Load load, TradeAudit audit, DrillReport report, long oldEpoch) {
         verdict.check(
                 report.failures(Load.Kind.PRICE).isEmpty(), "no price call failed", failures(report, Load.Kind.PRICE));
         verdict.check(
-                load.valued() == contracts,
+                load.valued() == CONTRACTS,
                 "all contracts were priced",
-                load.valued() + " of " + contracts + " contracts");
+                load.valued() + " of " + CONTRACTS + " contracts");
         verdict.check(
                 load.differing().isEmpty(),
                 "all nodes computed the same prices",
@@ -207,7 +258,7 @@ final class Drill {
                 split.isEmpty(),
                 "exactly one master of the cluster per epoch",
                 split.isEmpty() ? watch.masters().toString() : "not in epochs " + split + ": seen " + watch.masters());
-        verifyReport(watch, audit, verdict);
+        verifyReport(watch, audit);
         verdict.check(
                 watch.after(oldEpoch).isPresent(),
                 "another master took over",
@@ -215,7 +266,7 @@ final class Drill {
     }
 
     /** Checks that the report, a WORKER task, is complete and does not run on the master. */
-    private void verifyReport(MasterMonitor watch, TradeAudit audit, Verdict verdict) {
+    private void verifyReport(MasterMonitor watch, TradeAudit audit) {
         String master =
                 watch.awaitAgreement(ids(), 0, TIMEOUT).map(Observation::master).orElse("");
         for (NodeProcess node : cluster.nodes()) {

@@ -59,6 +59,11 @@ final class DrillReport {
                 .reduce(Duration.ZERO, DrillReport::longer);
     }
 
+    /** Returns the longest call of any kind. */
+    Duration longestCall() {
+        return longer(longestCall(Load.Kind.PRICE), longestCall(Load.Kind.BOOK));
+    }
+
     void print(PrintStream out, Set<String> nodes) {
         out.println();
         out.printf(

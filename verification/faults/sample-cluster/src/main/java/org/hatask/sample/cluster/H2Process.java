@@ -2,7 +2,6 @@ package org.hatask.sample.cluster;
 
 import java.nio.file.Path;
 import java.sql.SQLException;
-import java.time.Duration;
 import org.hatask.support.process.JavaProcess;
 
 /** The H2 database server. A separate process lets the database survive the death of any node. */
@@ -34,7 +33,7 @@ final class H2Process {
     void startAndAwait() {
         process.start();
         try {
-            process.await("it accepts connections", Duration.ofSeconds(60), this::acceptsConnections);
+            process.await("it accepts connections", Progress.TIMEOUT, this::acceptsConnections);
         } catch (IllegalStateException e) {
             throw new ClusterException(e.getMessage());
         }

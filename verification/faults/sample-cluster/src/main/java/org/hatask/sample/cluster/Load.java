@@ -34,6 +34,7 @@ final class Load implements AutoCloseable {
     private static final Duration PRICE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration BOOK_TIMEOUT = Duration.ofSeconds(90);
     private static final Duration RESEND_DELAY = Duration.ofMillis(100);
+    private static final int PAUSES_IN_A_TRICKLE = 5;
 
     /** The operation that was called. */
     enum Kind {
@@ -87,6 +88,7 @@ final class Load implements AutoCloseable {
     private final Map<String, Instant> sent = new ConcurrentHashMap<>();
     private final Map<String, Long> acknowledged = new ConcurrentHashMap<>();
     private final Map<String, Integer> refusals = new ConcurrentHashMap<>();
+    private volatile boolean trickling;
     private volatile boolean stopped;
 
     Load(Rotation rotation, DeskClient client, List<String> contracts) {
@@ -107,10 +109,7 @@ final class Load implements AutoCloseable {
             Iterator<String> next = Stream.iterate(i * contracts.size() / callers, number -> number + 1)
                     .map(this::contract)
                     .iterator();
-            start("price-" + i, () -> {
-                price(home, next.next());
-                Polling.pause(pause);
-            });
+            start("price-" + i, pause.multipliedBy(i).dividedBy(callers), pause, () -> price(home, next.next()));
         }
         return this;
     }
@@ -123,12 +122,14 @@ final class Load implements AutoCloseable {
     Load booking(int callers, Duration pause) {
         for (int i = 0; i < callers; i++) {
             int home = i;
-            start("book-" + i, () -> {
-                book(home);
-                Polling.pause(pause);
-            });
+            start("book-" + i, pause.multipliedBy(i).dividedBy(callers), pause, () -> book(home));
         }
         return this;
+    }
+
+    /** Makes the callers pause several times as long, or as usual again. */
+    void trickle(boolean trickling) {
+        this.trickling = trickling;
     }
 
     /** Stops the callers and waits for their current calls. */
@@ -148,6 +149,20 @@ final class Load implements AutoCloseable {
     /** Returns all finished calls. */
     Collection<Call> calls() {
         return calls;
+    }
+
+    /** Returns the successful calls that started after the given time. */
+    Stream<Call> successesSince(Instant since) {
+        return calls.stream().filter(call -> !call.failed() && call.start().isAfter(since));
+    }
+
+    /** Counts the accounts with a successful booking that started after the given time. */
+    long countBookedAccounts(Instant since) {
+        return successesSince(since)
+                .filter(call -> call.kind() == Kind.BOOK)
+                .map(Call::account)
+                .distinct()
+                .count();
     }
 
     /** Returns the number of distinct contracts that were priced. */
@@ -180,17 +195,27 @@ final class Load implements AutoCloseable {
         return acknowledged;
     }
 
-    private void start(String name, Runnable once) {
+    /** @param delay before the first call, so that the callers do not all call at the same moment */
+    private void start(String name, Duration delay, Duration pause, Runnable once) {
         Thread caller = new Thread(
                 () -> {
+                    Polling.pause(delay);
                     while (!stopped) {
                         once.run();
+                        rest(pause);
                     }
                 },
                 name);
         caller.setDaemon(true);
         callers.add(caller);
         caller.start();
+    }
+
+    private void rest(Duration pause) {
+        Polling.pause(pause);
+        for (int pauses = 1; trickling && !stopped && pauses < PAUSES_IN_A_TRICKLE; pauses++) {
+            Polling.pause(pause);
+        }
     }
 
     private String contract(int number) {

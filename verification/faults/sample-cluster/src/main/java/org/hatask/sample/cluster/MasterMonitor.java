@@ -28,7 +28,7 @@ final class MasterMonitor implements AutoCloseable {
      */
     record Observation(long epoch, String master, Optional<Instant> since, Instant at, String seenBy) {}
 
-    private record View(Instant asked, Instant at, Optional<Observation> master, JsonNode body) {}
+    private record View(Instant asked, Optional<Observation> master) {}
 
     private static final Duration RECHECK_DELAY = Duration.ofMillis(100);
 
@@ -91,18 +91,6 @@ final class MasterMonitor implements AutoCloseable {
         return newer.isEmpty() ? Optional.empty() : Optional.of(newer.get(newer.firstKey()));
     }
 
-    /** Returns the master history from the most recent response. */
-    List<String> history() {
-        return views.values().stream()
-                .max((a, b) -> a.at.compareTo(b.at))
-                .map(view -> {
-                    List<String> lines = new ArrayList<>();
-                    view.body.path("history").forEach(entry -> lines.add(entry.toString()));
-                    return lines;
-                })
-                .orElse(new ArrayList<>());
-    }
-
     @Override
     public void close() {
         pollers.forEach(Thread::interrupt);
@@ -135,7 +123,7 @@ final class MasterMonitor implements AutoCloseable {
         } else if (!contradicts) {
             contradicting.remove(by);
         }
-        views.put(by, new View(asked, now, master, body));
+        views.put(by, new View(asked, master));
     }
 
     private static Optional<Observation> observation(JsonNode named, String idField, Instant at, String by) {

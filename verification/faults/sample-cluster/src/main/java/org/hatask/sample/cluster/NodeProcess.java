@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.hatask.sample.PricingDeskApplication;
 import org.hatask.support.process.JavaProcess;
 
@@ -18,10 +19,15 @@ final class NodeProcess implements AutoCloseable {
     /** The cluster key, shared by all nodes that this JVM starts. */
     private static final String KEY = Base64.getEncoder().encodeToString(SecureRandom.getSeed(32));
 
+    private static final Pattern WORD_WITH_DIGIT = Pattern.compile("\\b[a-zA-Z]*+\\d\\w*");
+
     private final JavaProcess process;
     private final URI uri;
     private final Path disk;
     private final DeskClient client;
+
+    /** The length of the log before the last start. */
+    private volatile int earlierLog;
 
     /** The application that a node runs. */
     record Program(String mainClass, List<String> jvmOptions) {
@@ -73,9 +79,23 @@ final class NodeProcess implements AutoCloseable {
         }
     }
 
+    /**
+     * Counts the different lines that the node has logged since its last start. Words with digits are ignored, so that a node
+     * makes no progress by repeating a warning with another time or count.
+     */
+    long startupProgress() {
+        return process.log()
+                .substring(earlierLog)
+                .lines()
+                .map(line -> WORD_WITH_DIGIT.matcher(line).replaceAll(""))
+                .distinct()
+                .count();
+    }
+
     /** Starts the node with a working disk. */
     void start() {
         repairDisk();
+        earlierLog = Files.exists(process.logFile()) ? process.log().length() : 0;
         process.start();
     }
 

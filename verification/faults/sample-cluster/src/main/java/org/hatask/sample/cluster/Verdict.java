@@ -26,11 +26,19 @@ final class Verdict {
                 .toList();
     }
 
-    void print(PrintStream out) {
-        for (Check check : checks) {
-            out.printf("  %-6s  %-58s %s%n", check.passed ? "ok" : "FAILED", check.description, check.detail);
-        }
-        out.println();
-        out.println(passed() ? "PASSED" : "FAILED");
+    int size() {
+        return checks.size();
+    }
+
+    void printAll(PrintStream out) {
+        checks.forEach(check -> print(out, check));
+    }
+
+    void printFailures(PrintStream out) {
+        checks.stream().filter(check -> !check.passed).forEach(check -> print(out, check));
+    }
+
+    private static void print(PrintStream out, Check check) {
+        out.printf("  %-6s  %-58s %s%n", check.passed ? "ok" : "FAILED", check.description, check.detail);
     }
 }

@@ -34,14 +34,7 @@ class AccountReportTest {
                 booking("A", 12, "n2", 2),
                 booking("B", 12, "n2", 1));
 
-        assertThat(report.isTakenOver()).isTrue();
         assertThat(failures(report)).isEmpty();
-    }
-
-    @Test
-    void anAccountThatNobodyBooksForIsNotTakenOver() {
-        assertThat(report(booking("A", 9, "n1", 1), booking("A", 10, "n1", 1)).isTakenOver())
-                .isFalse();
     }
 
     @Test

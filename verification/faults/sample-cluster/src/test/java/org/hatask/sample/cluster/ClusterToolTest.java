@@ -8,12 +8,17 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import org.hatask.support.Documentation;
+import org.hatask.support.Extended;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A wrong invocation prints a short message without a stack trace, and leaves no files behind. */
+/** A wrong invocation prints a short message without a stack trace, and leaves no files behind. A failed drill keeps its logs. */
 class ClusterToolTest {
 
     private static final int REFUSED = 2;
@@ -54,6 +59,42 @@ class ClusterToolTest {
                         "drill"))
                 .contains("The database " + url + " cannot be used")
                 .contains("DESK_DB_URL");
+    }
+
+    @Test
+    @Extended
+    void drillWhoseNodeCannotStartKeepsTheLogsAndSaysWhere() {
+        int port = ProcessTest.freePorts().base();
+        Path logs = directory.resolve("run/port-" + port);
+        try (JavaProcess drill = ProcessTest.tool("drill", directory)
+                .environment(Map.of("BASE_PORT", Integer.toString(port), "SPRING_MAIN_BANNERMODE", "invalid"))
+                .start()) {
+            assertThat(drill.awaitExit(Duration.ofMinutes(3))).as(drill.log()).isEqualTo(REFUSED);
+            assertThat(drill.log()).contains("FAILED: ", "during its start", "The logs are kept in " + logs);
+            assertThat(logs.resolve("n1.log")).exists();
+        }
+    }
+
+    @Test
+    @Extended
+    @EnabledOnOs(OS.LINUX)
+    void scriptIsNotSilentDuringTheBuildAndEndsIfTheBuildFails() throws IOException {
+        Path script = Files.createDirectory(directory.resolve("sample-app")).resolve("cluster");
+        Files.copy(Documentation.ROOT.resolve("sample-app/cluster"), script);
+        Path log = directory.resolve("script.log");
+        // This build lasts until the script has reported it.
+        Path maven = Files.writeString(directory.resolve("mvn"), """
+                #!/bin/sh
+                while [ -f '%1$s' ] && ! grep -q 'still building' '%1$s'; do sleep 0.1; done
+                exit 7
+                """.formatted(log));
+        assertThat(maven.toFile().setExecutable(true)).isTrue();
+        try (JavaProcess build = JavaProcess.program(List.of("bash", script.toString(), "drill"))
+                .environment(Map.of("PATH", directory + ":" + System.getenv("PATH")))
+                .logFile(log)
+                .start()) {
+            assertThat(build.awaitExit(Duration.ofSeconds(60))).as(build.log()).isEqualTo(7);
+        }
     }
 
     private String refusal(Map<String, String> environment, String command) throws IOException {

@@ -36,7 +36,11 @@ class DrillIT {
 
             assertThat(ended).as("the drill ends").isTrue();
             assertThat(drill.exitStatus()).as(output).isZero();
-            assertThat(output).contains("PASSED");
+            assertThat(output.lines().dropWhile(line -> !line.isEmpty()))
+                    .as("the summary after the timeline")
+                    .hasSizeLessThanOrEqualTo(12)
+                    .anyMatch(line -> line.startsWith("PASSED: all 29 checks"))
+                    .noneMatch(line -> line.contains("{"));
             assertThat(directory.resolve("run/port-" + ports.base())).doesNotExist();
             ports.requireFree();
         }

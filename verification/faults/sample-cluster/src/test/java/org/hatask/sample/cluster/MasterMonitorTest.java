@@ -72,7 +72,6 @@ class MasterMonitorTest {
                 "{\"node\": {\"id\": \"n1\"}, \"master\": null, \"history\": [{\"epoch\": 2, \"node\": \"n9\"}]}");
         await(() -> watch.masters().equals(new java.util.TreeMap<>(java.util.Map.of(2L, Set.of("n9")))));
         assertThat(watch.agreed(Set.of("n1"), Instant.MIN)).isEmpty();
-        assertThat(watch.history()).isNotNull();
     }
 
     private static String view(String self, String role, String master, long epoch) {
