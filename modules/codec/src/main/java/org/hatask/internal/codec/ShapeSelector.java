@@ -159,8 +159,8 @@ final class ShapeSelector implements Shapes {
         boolean hasSerializationMethod = false;
         boolean hasTransientField = false;
         for (Class<?> each = type; each != null && !JdkClasses.isJdkClass(each); each = each.getSuperclass()) {
-            hasSerializationMethod |= ThrowableAccess.declares(each, "writeReplace")
-                    || (isContainer && ThrowableAccess.declares(each, "writeObject"));
+            hasSerializationMethod |= ThrowableAccess.mayDeclare(each, "writeReplace")
+                    || (isContainer && ThrowableAccess.mayDeclare(each, "writeObject"));
             hasTransientField |= Arrays.stream(each.getDeclaredFields())
                     .map(Field::getModifiers)
                     .anyMatch(modifiers -> Modifier.isTransient(modifiers) && !Modifier.isStatic(modifiers));

@@ -155,7 +155,7 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
                 && Arrays.stream(type.getDeclaredFields())
                         .filter(StateField::isState)
                         .anyMatch(field -> !Modifier.isPublic(field.getModifiers())
-                                || ThrowableAccess.declares(type, "getMessage"));
+                                || ThrowableAccess.mayDeclare(type, "getMessage"));
     }
 
     /**

@@ -201,13 +201,14 @@ public final class ExpandedSize {
     private record Declarations(boolean hasOwnEquality, boolean hasOwnText, List<Field> fields) {
 
         static Declarations of(Class<?> type) {
-            List<String> methods = new ArrayList<>();
+            List<String> equality = type.isRecord() ? List.of("hashCode") : List.of("hashCode", "equals", "compareTo");
+            List<String> text = List.of("toString", "getMessage", "getLocalizedMessage");
+            boolean hasOwnEquality = false;
+            boolean hasOwnText = false;
             List<Field> fields = new ArrayList<>();
             for (Class<?> each = type; !JdkClasses.isJdkClass(each); each = each.getSuperclass()) {
-                // The methods that the compiler generates for a record are final, and visit all components.
-                Arrays.stream(each.getDeclaredMethods())
-                        .filter(method -> !type.isRecord() || !Modifier.isFinal(method.getModifiers()))
-                        .forEach(method -> methods.add(method.getName()));
+                hasOwnEquality |= hasOwnMethod(each, equality);
+                hasOwnText |= hasOwnMethod(each, text);
                 for (Field field : each.getDeclaredFields()) {
                     boolean isIgnored = field.getType().isPrimitive()
                             || IGNORED_FIELDS.contains(each.getName() + "." + field.getName());
@@ -216,10 +217,19 @@ public final class ExpandedSize {
                     }
                 }
             }
-            List<String> equality = type.isRecord() ? List.of("hashCode") : List.of("hashCode", "equals", "compareTo");
-            List<String> text = List.of("toString", "getMessage", "getLocalizedMessage");
-            return new Declarations(
-                    !Collections.disjoint(methods, equality), !Collections.disjoint(methods, text), fields);
+            return new Declarations(hasOwnEquality, hasOwnText, fields);
+        }
+
+        private static boolean hasOwnMethod(Class<?> type, List<String> names) {
+            try {
+                // The methods that the compiler generates for a record are final, and visit all components.
+                return Arrays.stream(type.getDeclaredMethods())
+                        .filter(method -> !type.isRecord() || !Modifier.isFinal(method.getModifiers()))
+                        .anyMatch(method -> names.contains(method.getName()));
+            } catch (NoClassDefFoundError e) {
+                // A signature has a class of a missing library. With this answer, the fields are measured.
+                return !type.isRecord();
+            }
         }
 
         List<@Nullable Object> fieldValues(Object owner) {

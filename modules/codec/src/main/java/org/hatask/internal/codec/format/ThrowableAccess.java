@@ -73,7 +73,7 @@ public final class ThrowableAccess {
     private static MethodHandle find(Class<?> error, String name, MethodType type) throws ReflectiveOperationException {
         Class<?> topmost = null;
         for (Class<?> each = error; !JdkClasses.isJdkClass(each); each = each.getSuperclass()) {
-            topmost = declares(each, name) ? each : topmost;
+            topmost = mayDeclare(each, name) ? each : topmost;
         }
         if (topmost == null) {
             Class<?> owner = SQLException.class.isAssignableFrom(error) ? SQLException.class : Throwable.class;
@@ -83,7 +83,15 @@ public final class ThrowableAccess {
                 .findSpecial(topmost.getSuperclass(), name, type, topmost);
     }
 
-    public static boolean declares(Class<?> type, String method) {
-        return Arrays.stream(type.getDeclaredMethods()).map(Method::getName).anyMatch(method::equals);
+    /**
+     * Returns false if the class certainly declares no method of this name. Reflection cannot list the methods if one of
+     * their signatures has a class of a missing library.
+     */
+    public static boolean mayDeclare(Class<?> type, String method) {
+        try {
+            return Arrays.stream(type.getDeclaredMethods()).map(Method::getName).anyMatch(method::equals);
+        } catch (NoClassDefFoundError e) {
+            return true;
+        }
     }
 }

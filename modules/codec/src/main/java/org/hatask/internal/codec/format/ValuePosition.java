@@ -76,7 +76,14 @@ public final class ValuePosition {
     public Shape shape(Class<?> type) throws ValueCodecException {
         Shape shape = shapesByClass.get(type);
         if (shape == null) {
-            shape = shapes.selectShape(this, type);
+            try {
+                shape = shapes.selectShape(this, type);
+            } catch (NoClassDefFoundError | TypeNotPresentException e) {
+                throw new ValueCodecException(
+                        "is a " + type.getName() + ", which needs a class that is not on the class path of this node ("
+                                + e.getMessage() + "); add that library, or pass another type",
+                        e);
+            }
             shapesByClass.put(type, shape);
         }
         return shape;
