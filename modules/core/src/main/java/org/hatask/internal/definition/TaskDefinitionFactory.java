@@ -112,7 +112,21 @@ public final class TaskDefinitionFactory {
     /** Returns whether the class has a task. The check is cheap enough for every bean. */
     public static boolean hasTasks(Class<?> beanClass) {
         return AnnotationUtils.isCandidateClass(beanClass, HaTask.class)
+                && canListMethods(beanClass)
                 && !annotatedMethods(beanClass).isEmpty();
+    }
+
+    /**
+     * Returns false if a signature has a class of a missing library. Spring accepts such an object from a
+     * {@code FactoryBean} or as a registered singleton, but can neither inject into the object nor proxy it.
+     */
+    private static boolean canListMethods(Class<?> beanClass) {
+        try {
+            ReflectionUtils.doWithMethods(beanClass, method -> {});
+            return true;
+        } catch (IllegalStateException e) {
+            return false;
+        }
     }
 
     /** Returns the methods that are declared as tasks, without validating them. */
