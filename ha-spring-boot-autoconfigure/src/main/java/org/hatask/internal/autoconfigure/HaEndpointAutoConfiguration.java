@@ -6,6 +6,7 @@ import org.hatask.internal.actuator.HaEndpoint;
 import org.hatask.internal.actuator.HaHealth;
 import org.hatask.internal.actuator.HaOverviewExtension;
 import org.hatask.internal.actuator.HaReporter;
+import org.hatask.internal.actuator.JerseyResponses;
 import org.hatask.internal.actuator.OutageLog;
 import org.hatask.internal.actuator.RecentEvents;
 import org.hatask.internal.durable.TaskManager;
@@ -57,6 +58,11 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
+    JerseyResponses haJerseyResponses(ApplicationContext context) {
+        return new JerseyResponses(() -> usesJersey(context));
+    }
+
+    @Bean
     @ConditionalOnAvailableEndpoint
     @Conditional(EndpointExposure.OnOverview.class)
     HaOverviewExtension haOverviewExtension(HaReporter reporter) {
@@ -75,7 +81,7 @@ public class HaEndpointAutoConfiguration {
             if (!endpoint.equals(EndpointExposure.ID) || !HaDefaults.isEndpointExposedByDefault(environment)) {
                 return true;
             }
-            return hasExactGuard(context)
+            return !usesJersey(context)
                     && (EndpointExposure.of(environment) == EndpointExposure.FULL
                             || (context.containsBean("haOverviewExtension")
                                     && HaOverviewExtension.isOverview(operation)));
@@ -83,18 +89,17 @@ public class HaEndpointAutoConfiguration {
     }
 
     /**
-     * Returns whether {@link ManagementConfigurations} matches paths exactly like the web stack that serves the
-     * endpoints. This holds for WebFlux and Spring MVC, but not for Jersey, which serves the endpoints in a servlet
-     * application without a {@code DispatcherServlet} bean.
+     * Returns whether this is a servlet application without a {@code DispatcherServlet} bean, in which Jersey serves the
+     * endpoints. {@link ManagementConfigurations} matches paths exactly like WebFlux and Spring MVC, but not like Jersey.
      */
-    private static boolean hasExactGuard(ApplicationContext context) {
+    private static boolean usesJersey(ApplicationContext context) {
         if (!context.containsBean("servletContext")) {
-            return true;
+            return false;
         }
         String mvc = "org.springframework.web.servlet.DispatcherServlet";
         ClassLoader loader = context.getClassLoader();
-        return ClassUtils.isPresent(mvc, loader)
-                && context.getBeanNamesForType(ClassUtils.resolveClassName(mvc, loader), false, false).length > 0;
+        return !ClassUtils.isPresent(mvc, loader)
+                || context.getBeanNamesForType(ClassUtils.resolveClassName(mvc, loader), false, false).length == 0;
     }
 
     @Bean

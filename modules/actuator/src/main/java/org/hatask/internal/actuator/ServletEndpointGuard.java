@@ -7,9 +7,12 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.util.Collections;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /** Applies the {@link EndpointGuard} to servlet requests. Thread-safe. */
 public final class ServletEndpointGuard {
+
+    private static final Pattern JSON = Pattern.compile("(?i)application/([\\w.-]+\\+)?json\\s*(;.*)?");
 
     private final EndpointGuard guard;
 
@@ -21,10 +24,25 @@ public final class ServletEndpointGuard {
     public Filter filter(Supplier<String> path) {
         return (request, response, chain) -> {
             HttpServletRequest http = (HttpServletRequest) request;
-            if (!isBelow(path.get() + "/", http) || admits(http, (HttpServletResponse) response)) {
+            HttpServletResponse answer = (HttpServletResponse) response;
+            if (!isBelow(path.get() + "/", http) || (admits(http, answer) && admitsContentType(http, answer))) {
                 chain.doFilter(request, response);
             }
         };
+    }
+
+    /**
+     * Requires JSON for a command, as Spring MVC and WebFlux do. Jersey also accepts a request without a type, which any
+     * web page can make a browser send.
+     */
+    private static boolean admitsContentType(HttpServletRequest request, HttpServletResponse response)
+            throws IOException {
+        if (EndpointGuard.READ_METHODS.contains(request.getMethod())
+                || JSON.matcher(String.valueOf(request.getContentType())).matches()) {
+            return true;
+        }
+        response.sendError(HttpServletResponse.SC_UNSUPPORTED_MEDIA_TYPE);
+        return false;
     }
 
     /**
