@@ -43,6 +43,9 @@
         <module>compatibility/unchanged-app/without</module>
         <module>compatibility/unchanged-app/with</module>
         <module>compatibility/annotations</module>
+        <module>compatibility/class-paths/boot3</module>
+        <module>compatibility/class-paths/boot4</module>
+        <module>compatibility/class-paths</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
         <module>benchmarks</module>
@@ -65,6 +68,9 @@
         <module>compatibility/boot-versions</module>
         <module>compatibility/web-servers-boot4</module>
         <module>compatibility/web-servers</module>
+        <module>compatibility/class-paths/boot3</module>
+        <module>compatibility/class-paths/boot4</module>
+        <module>compatibility/class-paths</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
       </modules>
