@@ -84,20 +84,29 @@ record DurableConcerns(StatusInput input, Concerns concerns) {
         for (Standstill.StalledTasks tasks : standstill.tasks()) {
             TaskRecord first = tasks.first();
             String error = first.lastError();
+            String cause =
+                    switch (tasks.cause()) {
+                        case NO_NODE -> ". No available node may run it";
+                        case OVERDUE_SLOTS -> ". Attempts that have timed out still hold its slots";
+                        case UNKNOWN -> "";
+                    };
             concerns.add(new Concern(
                     standstill.total() ? Severity.CRITICAL : Severity.WARNING,
                     null,
                     "Task " + first.task() + " stands still; due and waiting: " + TaskCounts.format(tasks.count())
                             + claimError
-                            + (tasks.slotsOverdue() ? ". Attempts that have timed out still hold its slots" : "")
+                            + cause
                             + (error == null
                                     ? ""
                                     : ". The last error of the first task is: "
                                             + OneLine.of(error, Concerns.MAX_ERROR_LENGTH)),
                     first.dueAt(),
-                    tasks.slotsOverdue()
-                            ? "Take a thread dump, and end the wait of these attempts or restart their node"
-                            : remedy,
+                    switch (tasks.cause()) {
+                        case NO_NODE -> "Start or resume a node that has the task and its role";
+                        case OVERDUE_SLOTS ->
+                            "Take a thread dump, and end the wait of these attempts or restart their node";
+                        case UNKNOWN -> remedy;
+                    },
                     Runbook.TASKS_STALLED.anchor(),
                     Subject.ofTask(first.task(), null)));
         }

@@ -53,9 +53,11 @@ public final class OutageLog implements EngineLifecycle {
     void check() {
         HaReport.ClusterStatus currentStatus = status.get();
         events.publishChanges(currentStatus.concerns());
+        boolean tasksAreStalled = currentStatus.concerns().stream()
+                .anyMatch(concern -> concern.runbook().equals(Runbook.TASKS_STALLED.anchor()));
         Set<TaskCategory> blocked = EnumSet.noneOf(TaskCategory.class);
         currentStatus.canRun().forEach((category, runnable) -> {
-            if (!runnable && category != TaskCategory.DURABLE) {
+            if (!runnable && (category != TaskCategory.DURABLE || tasksAreStalled)) {
                 blocked.add(category);
             }
         });

@@ -4,8 +4,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
-import org.hatask.internal.actuator.HaReport.Concern;
-import org.hatask.internal.actuator.HaReport.Severity;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.admin.NonMemberWorkers;
@@ -29,30 +27,30 @@ final class SetupConcerns {
                 .toList();
     }
 
-    static void addTo(List<Concern> concerns, StatusInput input) {
+    static void addTo(Concerns concerns, StatusInput input) {
         // The only node that schedules may be restarting in a rolling deployment.
         Instant recently = input.now().minus(RESTART_TIME);
         if (!input.unscheduledTasks().isEmpty()
                 && input.departed().stream().noneMatch(node -> node.at().isAfter(recently))) {
-            concerns.add(warning(
+            concerns.warn(
                     Runbook.TASKS_NOT_SCHEDULED,
+                    null,
                     "No node schedules these @Scheduled tasks: " + list(input.unscheduledTasks()),
-                    "Add @EnableScheduling to the application, or start a node that has it"));
+                    null,
+                    "Add @EnableScheduling to the application, or start a node that has it");
         }
         if (input.durable() != null && !input.durable().nonMembers().isEmpty()) {
-            concerns.add(warning(
+            concerns.warn(
                     Runbook.WORKER_OUTSIDE_THE_CLUSTER,
+                    null,
                     "These nodes use the task store, but are not members of this cluster: "
                             + list(input.durable().nonMembers()),
-                    NonMemberWorkers.REMEDY));
+                    null,
+                    NonMemberWorkers.REMEDY);
         }
     }
 
     private static String list(List<String> names) {
         return OneLine.of(String.join(", ", names), Concerns.MAX_ERROR_LENGTH);
-    }
-
-    private static Concern warning(Runbook runbook, String text, String remedy) {
-        return new Concern(Severity.WARNING, null, text, null, remedy, runbook.anchor());
     }
 }

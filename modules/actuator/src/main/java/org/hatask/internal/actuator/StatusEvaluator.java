@@ -45,7 +45,7 @@ final class StatusEvaluator {
         }
         List<Concern> all = concerns.all();
         all.addAll(new ComponentReporter(input).concerns());
-        SetupConcerns.addTo(all, input);
+        SetupConcerns.addTo(concerns, input);
         LinkConcerns.addTo(all, input.linkProblems());
         all.sort(Comparator.comparing(Concern::severity).reversed());
         Severity highestSeverity = all.isEmpty() ? Severity.INFO : all.get(0).severity();

@@ -304,8 +304,9 @@ public final class NodeHealth implements NodeHealthGate {
         ClusterView current = view.get();
         return current.members().stream()
                 .filter(node -> task.role() == Role.ANY || (task.role() == Role.WORKER && !current.isMaster(node)))
-                .filter(node ->
-                        node.canReceiveTasks() && task.labelsMissingOn(node).isEmpty())
+                .filter(node -> node.canReceiveTasks()
+                        && node.mayHaveTask(task.nameOn(node))
+                        && task.labelsMissingOn(node).isEmpty())
                 .anyMatch(node -> condition(node).status() == Status.UP && !isOverloaded(node, task, latest));
     }
 

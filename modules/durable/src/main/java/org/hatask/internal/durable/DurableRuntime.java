@@ -248,7 +248,11 @@ final class DurableRuntime {
             standstills.check(
                     new StandstillDetector.Backlog(waiting, backlog.blockedNames(), haltedNames), worker.status());
         } catch (RuntimeException e) {
-            standstills.onUnreadableBacklog(worker.status(), Instant.now());
+            if (storeMonitor.outage() == null) {
+                standstills.onUnreadableBacklog(worker.status(), Instant.now());
+            } else {
+                standstills.reset(); // The outage has a concern of its own.
+            }
             throw e;
         }
     }

@@ -59,12 +59,14 @@ enum Generation {
     }
 
     private void readFiles(Path file) throws IOException {
-        Pattern artifact = Pattern.compile(" *([^: ]+:[^:]+):jar:.*?:(?:compile|runtime):(.*?(?:\\.jar|classes))(?:\\W* -- .*)?");
+        Pattern artifact =
+                Pattern.compile(" *([^: ]+:[^:]+):jar:.*?:(?:compile|runtime):(.*?(?:\\.jar|classes))(?:\\W* -- .*)?");
         for (String line : Files.readAllLines(file)) {
             Matcher matcher = artifact.matcher(line);
             if (matcher.matches()) {
                 // An artifact has several files if it has classifiers.
-                files.computeIfAbsent(matcher.group(1), any -> new ArrayList<>()).add(Path.of(matcher.group(2)));
+                files.computeIfAbsent(matcher.group(1), any -> new ArrayList<>())
+                        .add(Path.of(matcher.group(2)));
             }
         }
     }

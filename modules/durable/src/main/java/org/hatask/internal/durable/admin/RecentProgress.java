@@ -12,7 +12,10 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 
-/** Tracks when an attempt of each task name has last started or ended on any node. Not thread-safe. */
+/**
+ * Tracks the progress of each task name on all nodes: the successes and failures, and the starts of the attempts that a check finds running.
+ * Not thread-safe.
+ */
 final class RecentProgress {
 
     /** Enough for two minutes of 100 busy nodes. */

@@ -26,7 +26,15 @@ public record Standstill(List<StalledTasks> tasks, boolean total, WorkerStatus.@
      *
      * @param count the number of these tasks. Counting stops at {@link TaskCounts#CAP}
      * @param first the summary of the task that should start next
-     * @param slotsOverdue whether methods on this node hold slots of this name after their timeout
      */
-    public record StalledTasks(long count, TaskRecord first, boolean slotsOverdue) {}
+    public record StalledTasks(long count, TaskRecord first, Cause cause) {}
+
+    /** What this node can see of the cause. */
+    public enum Cause {
+        /** No available member may run the tasks. */
+        NO_NODE,
+        /** Methods on this node hold slots of the name after their timeout. */
+        OVERDUE_SLOTS,
+        UNKNOWN
+    }
 }

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.admin;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -44,21 +45,21 @@ public final class StandstillDetector {
     private final ClusterLimits limits;
     private final RecentProgress progress = new RecentProgress();
 
-    /** When a check first found each attempt waiting without a reason. */
-    private Map<NextAttempt, Instant> waitingSince = Map.of();
+    private Map<String, Wait> waitsByName = Map.of();
 
     private volatile Standstill standstill = Standstill.NONE;
 
-    private record NextAttempt(String taskId, int attemptsSoFar) {}
+    /** The first task of a name, and since when the checks have found no reason for its wait. */
+    private record Wait(String taskId, int attemptsSoFar, Instant since) {}
 
     /**
      * The facts that other components have already read.
      *
      * @param waiting the counts of all names
-     * @param reported the names that are paused or have no node, which have concerns of their own
+     * @param blocked the names that are paused or have no node, which have concerns of their own
      * @param halted the ordered names that have a halted key
      */
-    public record Backlog(List<WaitingTasks> waiting, Set<String> reported, Set<String> halted) {}
+    public record Backlog(List<WaitingTasks> waiting, Set<String> blocked, Set<String> halted) {}
 
     public StandstillDetector(
             TaskStore store, TaskRegistry registry, Supplier<ClusterView> view, Verdict verdict, ClusterLimits limits) {
@@ -78,42 +79,61 @@ public final class StandstillDetector {
     public void check(Backlog backlog, WorkerStatus worker) {
         Map<String, Long> dueCounts = BacklogMonitor.dueCounts(backlog.waiting());
         List<TaskRecord> firstTasks = dueCounts.keySet().stream()
-                .filter(name -> !backlog.reported().contains(name)
-                        && registry.find(name).isPresent())
+                .filter(name -> registry.find(name).isPresent()
+                        && Collections.disjoint(registry.names(name), backlog.blocked()))
                 .sorted()
                 .flatMap(name -> store.firstDue(name).stream())
                 .toList();
         if (firstTasks.isEmpty()) {
-            waitingSince = Map.of();
-            standstill = Standstill.NONE;
+            reset();
             return;
         }
         Instant now = store.now();
         List<TaskRecord> running = store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX));
         progress.refresh(store, running, now);
         WaitReasons reasons = new WaitReasons(registry, backlog, worker, running, now);
-        Map<NextAttempt, Instant> stillWaiting = new HashMap<>();
+        Map<String, Wait> stillWaiting = new HashMap<>();
         List<Standstill.StalledTasks> stalled = new ArrayList<>();
         for (TaskRecord first : firstTasks) {
             TaskDefinition task = registry.find(first.task()).orElseThrow();
             List<TaskLimit> taskLimits = ClusterLimits.applyingTo(task.names(), limits.effective());
-            if (worker.claimFailure() == null
-                    && reasons.explain(
-                            first, taskLimits, nodesFor(task), view.get().self())) {
+            List<Node> nodes = nodesFor(task);
+            boolean claimsFail = worker.claimFailure() != null;
+            if (!claimsFail
+                    && reasons.hasReason(first, taskLimits, nodes, view.get().self())) {
                 continue;
             }
-            NextAttempt next = new NextAttempt(first.id(), first.attempt());
-            Instant since = waitingSince.getOrDefault(next, now);
-            stillWaiting.put(next, since);
+            Instant since = waitingSince(first, claimsFail, now);
+            stillWaiting.put(first.task(), new Wait(first.id(), first.attempt(), since));
             if (standsStill(first, taskLimits, since, now)) {
-                stalled.add(new Standstill.StalledTasks(
-                        dueCounts.getOrDefault(first.task(), 1L),
-                        first,
-                        worker.namesWithOverdueSlot().contains(task.name())));
+                Standstill.Cause cause = nodes.isEmpty()
+                        ? Standstill.Cause.NO_NODE
+                        : worker.namesWithOverdueSlot().contains(task.name())
+                                ? Standstill.Cause.OVERDUE_SLOTS
+                                : Standstill.Cause.UNKNOWN;
+                stalled.add(new Standstill.StalledTasks(dueCounts.getOrDefault(first.task(), 1L), first, cause));
             }
         }
-        waitingSince = stillWaiting;
+        waitsByName = stillWaiting;
         standstill = new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure());
+    }
+
+    /** While claims fail, another first task shows no progress, because its predecessor may have expired or been cancelled. */
+    private Instant waitingSince(TaskRecord first, boolean claimsFail, Instant now) {
+        Wait before = waitsByName.get(first.task());
+        if (before == null) {
+            return now;
+        }
+        boolean isSame = before.taskId().equals(first.id()) && before.attemptsSoFar() == first.attempt();
+        return isSame || (claimsFail && !progress.hasProgressAfter(before.since(), List.of(first.task())))
+                ? before.since()
+                : now;
+    }
+
+    /** Forgets all waits. */
+    public void reset() {
+        waitsByName = Map.of();
+        standstill = Standstill.NONE;
     }
 
     /** Reports a total standstill if the tasks cannot be read, and claims have failed for long. */
@@ -146,17 +166,19 @@ public final class StandstillDetector {
         return !since.isAfter(threshold) && !progress.hasProgressAfter(threshold, takingTurns);
     }
 
-    /** One stalled name alone shows nothing about the names that have no due task, unless claims fail. */
+    /** Assumes a common cause if claims fail, or if two names stand still without a known cause of their own. */
     private boolean isTotal(List<Standstill.StalledTasks> stalled, WorkerStatus worker, Instant now) {
         List<String> names = registry.all().stream()
                 .filter(TaskDefinition::isStored)
                 .map(TaskDefinition::name)
                 .toList();
-        long stalledWithNode = stalled.stream()
-                .filter(tasks -> !nodesFor(registry.find(tasks.first().task()).orElseThrow())
-                        .isEmpty())
+        long unexplained = stalled.stream()
+                .filter(tasks -> tasks.cause() == Standstill.Cause.UNKNOWN)
                 .count();
-        return stalledWithNode >= (worker.claimFailure() != null || names.size() == 1 ? 1 : 2)
+        boolean concernsAllNames =
+                stalled.size() >= names.size() || unexplained >= (worker.claimFailure() != null ? 1 : 2);
+        return !stalled.isEmpty()
+                && concernsAllNames
                 && !progress.hasProgressAfter(now.minus(Standstill.PATIENCE), names);
     }
 }

@@ -48,9 +48,8 @@ final class WaitReasons {
      *
      * @param nodes the members that should claim the task
      */
-    boolean explain(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
-        return !hasAllRunning
-                || (!nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self)))
+    boolean hasReason(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
+        return (!nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self)))
                 || running.stream()
                         .anyMatch(other -> other.id().equals(task.flow().predecessor()))
                 || limits.stream().anyMatch(limit -> isReached(limit, task) || mayWaitForEarlierTask(limit));
@@ -61,7 +60,9 @@ final class WaitReasons {
         boolean hasRoom = node.isSameProcessAs(self)
                 && (worker.namesWithFreeSlot().contains(name)
                         || worker.namesWithOverdueSlot().contains(name));
-        return !hasRoom && running.stream().anyMatch(other -> node.id().equals(other.lastNode()));
+        return !hasRoom
+                && (!hasAllRunning
+                        || running.stream().anyMatch(other -> node.id().equals(other.lastNode())));
     }
 
     private boolean isReached(TaskLimit limit, TaskRecord task) {
@@ -79,7 +80,7 @@ final class WaitReasons {
     private boolean mayWaitForEarlierTask(TaskLimit limit) {
         return limit.ordered()
                 && (!Collections.disjoint(limit.tasks(), backlog.halted())
-                        || !Collections.disjoint(limit.tasks(), backlog.reported())
+                        || !Collections.disjoint(limit.tasks(), backlog.blocked())
                         || backlog.waiting().stream()
                                 .filter(tasks -> limit.tasks().contains(tasks.task()))
                                 .anyMatch(tasks -> tasks.due() < tasks.count() || tasks.count() >= TaskCounts.CAP));

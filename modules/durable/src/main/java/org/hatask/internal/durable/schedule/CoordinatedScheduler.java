@@ -287,6 +287,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     /** Returns the schedules whose run keeps failing or does not start, without reading the store. */
     public List<StalledSchedule> stalled() {
+        if (dependencies.coordination().session() == null) {
+            return List.of(); // The last records are outdated, and other nodes may run the schedules.
+        }
         Instant now = clock.instant();
         List<StalledSchedule> stalled = new ArrayList<>();
         lastRead.forEach((task, schedule) -> {

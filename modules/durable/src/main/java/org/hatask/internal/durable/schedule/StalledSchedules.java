@@ -68,6 +68,8 @@ public final class StalledSchedules {
                 }
             } else if (run != null
                     && run.state().isOpen()
+                    && schedule.isForNextTime(run)
+                    && !schedule.paused()
                     && keepsFailing(schedule.timetable(), run.failures(), !run.isWaiting(), now)) {
                 byTask.putIfAbsent(
                         key.task(), new StalledSchedule(key.task(), key.id(), next, run.failures(), run.lastError()));

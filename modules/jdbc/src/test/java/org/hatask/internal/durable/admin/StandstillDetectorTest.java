@@ -143,6 +143,19 @@ class StandstillDetectorTest {
     }
 
     @Test
+    void failingClaimsAreReportedAlthoughTheFirstTaskKeepsChanging() {
+        failClaims();
+        submit("mail", "a", "b", "c", "d");
+
+        for (String id : List.of("a", "b", "c")) {
+            assertThat(stalledAfter(10)).isEmpty();
+            store.change(id, task -> Transitions.cancel(task, now));
+        }
+
+        assertThat(stalledAfter(10)).containsExactly("d");
+    }
+
+    @Test
     void aBacklogThatCannotBeReadIsATotalStandstillOnceClaimsHaveFailedForLong() {
         detector.onUnreadableBacklog(worker, now);
         failClaims();

@@ -218,8 +218,9 @@ public final class ClusterTool {
     private boolean hasUnknownOption() {
         return arguments.stream()
                 .skip(1)
-                .anyMatch(argument -> !argument.matches(
-                        "--(idle|all-checks|coordination=(zookeeper|jdbc)|session-timeout=\\w+|callers=\\d+|bookers=\\d+)"));
+                .anyMatch(
+                        argument -> !argument.matches(
+                                "--(idle|all-checks|coordination=(zookeeper|jdbc)|session-timeout=\\w+|callers=\\d+|bookers=\\d+)"));
     }
 
     private String option(String name, String defaultValue) {

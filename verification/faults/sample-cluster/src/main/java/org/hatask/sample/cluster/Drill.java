@@ -179,8 +179,8 @@ final class Drill {
     }
 
     private boolean awaitBookings(Load load, Instant since) {
-        timeline.waitingFor(() -> "a new trade in each account; " + load.countBookedAccounts(since) + " of " + bookers
-                + " have one");
+        timeline.waitingFor(() ->
+                "a new trade in each account; " + load.countBookedAccounts(since) + " of " + bookers + " have one");
         return Progress.until(
                 TIMEOUT, () -> load.countBookedAccounts(since), () -> load.countBookedAccounts(since) == bookers);
     }
@@ -219,8 +219,8 @@ final class Drill {
 
     private Observation awaitAgreement(MasterMonitor watch) {
         return watch.awaitAgreement(ids(), 0, TIMEOUT)
-                .orElseThrow(() -> new ClusterException("The nodes do not agree on a master within "
-                        + TIMEOUT.toSeconds() + "s."));
+                .orElseThrow(() -> new ClusterException(
+                        "The nodes do not agree on a master within " + TIMEOUT.toSeconds() + "s."));
     }
 
     private String statistics(DrillReport report, AccountReport accounts, MasterMonitor watch) {
