@@ -59,7 +59,8 @@ enum Generation {
     }
 
     private void readFiles(Path file) throws IOException {
-        Pattern artifact = Pattern.compile(" *([^: ]+:[^:]+):jar:.*?:(?:compile|runtime):(.*?(?:\\.jar|classes))(?:\\W* -- .*)?");
+        // The name of the Java module follows the file, in colour if Maven runs in a terminal.
+        Pattern artifact = Pattern.compile(" *([^: ]+:[^:]+):jar:.*?:(?:compile|runtime):(.*?)(?:\\e.*| -- .*)?");
         for (String line : Files.readAllLines(file)) {
             Matcher matcher = artifact.matcher(line);
             if (matcher.matches()) {
