@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,6 +88,17 @@ class DocumentationTest {
     @Test
     void theChineseReadmeHasTheCodeBlocksOfTheEnglishOne() throws IOException {
         assertThat(codeBlocks("README.zh-CN.md")).isNotEmpty().containsExactlyElementsOf(codeBlocks("README.md"));
+    }
+
+    @Test
+    void bothReadmesNameTheDrillAndTheTestsNearTheTop() {
+        for (String readme : List.of("README.md", "README.zh-CN.md")) {
+            assertThat(linesOf(ROOT.resolve(readme).toFile(), StandardCharsets.UTF_8).stream()
+                            .limit(20)
+                            .map(line -> line.replaceFirst(" +#.*", "")))
+                    .as("the first lines of " + readme)
+                    .contains("sample-app/cluster drill", "mvn verify");
+        }
     }
 
     private static List<String> codeBlocks(String page) throws IOException {
