@@ -328,6 +328,18 @@ class BadNodeTest {
 
     @Test
     @Extended
+    void aMasterOnWhichEverythingThrowsHandsOver() {
+        startTwoNodes();
+        Desk desk = cluster.node("n2").bean(Desk.class);
+        BROKEN.add("n1");
+
+        await().atMost(TestNodes.TIMEOUT)
+                .ignoreExceptions()
+                .until(() -> !results(4, desk::retried).isEmpty() && desk.lead().equals("n2"));
+    }
+
+    @Test
+    @Extended
     void aBrokenPrimaryKeepsWorkingAndTheStatusAsksForAPromotion() {
         Desk desk = startTwoNodes("ha.topology=primary-backup", "ha.standby=warm");
 

@@ -1,8 +1,10 @@
 package org.hatask.internal.cluster;
 
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,10 +13,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param starting whether the application has not finished its startup, which includes its runners
  * @param unfit why the node should get no work, or null
- * @param failing how each task fails that keeps failing on the node, by task name
+ * @param failing how each task fails that keeps failing on the node, by task name or {@link #ALL_TASKS}
  * @param handOver why the node should give up its masterships, or null
  * @param backingOff whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
  * @param masterTasks the problems of {@code MASTER} tasks on the node, by task name. Only the status uses them
+ * @param succeeding the {@code ANY} tasks that have succeeded on the node since another member was marked as failing them
  */
 public record NodeMarks(
         boolean starting,
@@ -22,7 +25,8 @@ public record NodeMarks(
         Map<String, String> failing,
         @Nullable String handOver,
         boolean backingOff,
-        Map<String, MasterTaskProblem> masterTasks) {
+        Map<String, MasterTaskProblem> masterTasks,
+        List<String> succeeding) {
 
     /**
      * The problem of one {@code MASTER} task.
@@ -32,6 +36,9 @@ public record NodeMarks(
      */
     public record MasterTaskProblem(String how, boolean blocking) {}
 
+    /** The name in {@link #failing} for a node on which one task after another fails. */
+    public static final String ALL_TASKS = "*";
+
     public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false);
 
     public NodeMarks {
@@ -39,6 +46,7 @@ public record NodeMarks(
         failing = failing == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
         masterTasks =
                 masterTasks == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(masterTasks)));
+        succeeding = succeeding == null ? List.of() : List.copyOf(new TreeSet<>(succeeding));
     }
 
     /** Creates marks without problems of {@code MASTER} tasks. */
@@ -48,11 +56,7 @@ public record NodeMarks(
             Map<String, String> failing,
             @Nullable String handOver,
             boolean backingOff) {
-        this(starting, unfit, failing, handOver, backingOff, Map.of());
-    }
-
-    public NodeMarks withMasterTasks(Map<String, MasterTaskProblem> problems) {
-        return new NodeMarks(starting, unfit, failing, handOver, backingOff, problems);
+        this(starting, unfit, failing, handOver, backingOff, Map.of(), List.of());
     }
 
     /** Returns whether the node is only the last resort for all tasks. */

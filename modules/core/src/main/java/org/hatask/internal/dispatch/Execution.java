@@ -175,8 +175,10 @@ final class Execution {
         } else if (outcome instanceof Outcome.NotSent notSent) {
             search.onNotSent(node, notSent);
         } else if (outcome instanceof Outcome.Refused refused) {
-            if (retries.tryRenewDeadline(refused, search.window().deadline() - now)) {
-                startSearch(now, deadlineFrom(now), search.window().waitingSince());
+            if (retries.tryRenewDeadline(node, refused, search.window().deadline() - now)) {
+                // A hand-over takes time, so the call continues when it would have timed out on the master.
+                long start = selector.isFailingMaster(node) ? search.window().deadline() : now;
+                startSearch(start, deadlineFrom(start), search.window().waitingSince());
             }
             search.onRefusal(node, refused, now);
         } else {

@@ -84,7 +84,7 @@ record Explainer(NodeChooser chooser, Verdict verdict, RetryBudget budget, LongS
 
     private String describeMark(Node node, TaskDefinition task) {
         String failure = verdict.failure(node, task);
-        return "the node is excluded: " + (failure == null ? verdict.unfitness(node) : "the task " + failure);
+        return "the node is excluded: " + (failure == null ? verdict.unfitness(node) : failure);
     }
 
     private String describeUnhealthy(Node node) {

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.hatask.Role;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
@@ -80,6 +81,11 @@ final class NodeSelector {
     boolean hasUntriedWorkingNode(List<Node> nodes) {
         return alternatives(history.untried(nodes))
                 .anyMatch(node -> verdict.isReachable(node) && !verdict.hasFailedLast(node, task));
+    }
+
+    /** Returns whether this is a {@code MASTER} task that has just failed on the node. The timeouts of an overload do not count. */
+    boolean isFailingMaster(Node node) {
+        return task.role() == Role.MASTER && verdict.hasFailedLast(node, task);
     }
 
     /** Removes the nodes that the verdict excludes. Only a first attempt may be a trial. */

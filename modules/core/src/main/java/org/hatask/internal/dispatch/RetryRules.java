@@ -131,15 +131,15 @@ final class RetryRules {
 
     /**
      * Returns whether a refused attempt gets a new deadline, and uses up the renewal. The queue of a hanging node must not fail a call that
-     * would have been retried after a timeout there.
+     * would have been retried after a timeout there. A master on which the task has just failed may be about to hand over.
      *
      * @param leftNanos the time until the deadline of the attempt
      */
-    boolean tryRenewDeadline(Outcome.Refused refused, long leftNanos) {
+    boolean tryRenewDeadline(Node node, Outcome.Refused refused, long leftNanos) {
         boolean renews = refused.retryAfter().toNanos() > leftNanos
                 && renewal == Renewal.AVAILABLE
                 && allowsAttemptAfterCurrent()
-                && target.possibleNodes().size() > 1;
+                && (target.possibleNodes().size() > 1 || selector.isFailingMaster(node));
         if (renews) {
             renewal = Renewal.USED;
         }

@@ -86,6 +86,9 @@ public final class Drains {
     /** See {@link #setAwaitedTasks}. */
     private volatile Set<String> awaitedTasks = Set.of();
 
+    /** See {@link #setHangingTasks}. */
+    private volatile Set<String> hangingTasks = Set.of();
+
     private volatile boolean closed;
 
     Drains(Set<RunningAttempt> runningAttempts, LongSupplier nanoTime) {
@@ -140,7 +143,27 @@ public final class Drains {
         Duration limit = currentShutdown == null
                 ? limits.timeout()
                 : Duration.ofNanos(currentShutdown.deadline() - nanoTime.getAsLong());
-        return handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits.longestHold());
+        CompletableFuture<Boolean> done =
+                handOver(partition, epoch, StopCause.MASTERSHIP_LOST, limit, limits.longestHold());
+        stopHangingTasks(partition);
+        return done;
+    }
+
+    /**
+     * Sets the names of the {@code MASTER} tasks that keep timing out on this node. A hand-over leaves their calls to the next master at
+     * once, because serving them would only use up their time.
+     */
+    public void setHangingTasks(Set<String> names) {
+        hangingTasks = names;
+    }
+
+    /** A running attempt that an interrupt would end for good keeps its timeout, after which it may be retried. */
+    private void stopHangingTasks(Partition partition) {
+        runningAttempts.stream()
+                .filter(attempt -> attempt.isForMasterOf(partition) && hangingTasks.contains(attempt.task()))
+                .filter(attempt -> !attempt.hasStarted()
+                        || Drain.isRestartable(attempt.details().task()))
+                .forEach(attempt -> attempt.stop(StopCause.MASTERSHIP_LOST));
     }
 
     /**
@@ -297,6 +320,9 @@ public final class Drains {
             return !isStoredTask
                     || shutdown == null
                     || awaitedTasks.contains(attempt.task().name());
+        }
+        if (hangingTasks.contains(attempt.task().name())) {
+            return false;
         }
         Drain drain = handOver.drain();
         if (!isStoredTask) {

@@ -1,7 +1,8 @@
 package org.hatask.internal.health;
 
 import java.time.Duration;
-import org.hatask.Role;
+import java.util.HashMap;
+import java.util.Map;
 import org.hatask.SnoozeException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
@@ -9,76 +10,105 @@ import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the attempts of one task that have failed in a row on one node, and spaces the trials there. Times are monotonic
- * nanoseconds. The monitor of this object guards all state.
+ * Counts the attempts that have failed in a row on one node, and spaces the trials there. A streak covers either one task or all tasks.
+ * Times are monotonic nanoseconds. The monitor of this object guards all state.
  */
 final class FailureStreak {
 
     private static final int FAILURES_TO_MARK = 10;
 
-    /** Without this limit, a node that fails most attempts would raise its own threshold and never be marked. */
-    private static final int MOST_FAILURES_TO_MARK = 30;
+    /** For a task that often fails. With ten, a task that fails half of its attempts would mark a node every 2,000 attempts. */
+    private static final int FAILURES_TO_MARK_IF_USUAL = 30;
 
-    /** Lower than for exceptions, because each timeout takes long and no other node serves the task meanwhile. */
-    private static final int MASTER_TIMEOUTS_TO_MARK = 5;
+    private static final int FAILURES_TO_MARK_ALL_TASKS = 20;
 
-    /** Timeouts that lie closer together can be the end of one peak. */
-    private static final Duration MASTER_TIMEOUTS_SPAN = Duration.ofSeconds(3);
-
-    /** The weight of the latest success in {@link #usualLength}. */
-    private static final double LEARNING_RATE = 1.0 / 16;
+    /** How many failures of one task count for all tasks, so that a few tasks cannot exclude a node from the others. */
+    private static final int FAILURES_PER_TASK = 5;
 
     private static final Duration FIRST_PAUSE = Duration.ofSeconds(5);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
 
-    /** For a rare task, the pauses grow to this many gaps between its attempts. Otherwise every attempt would be a trial. */
-    private static final int GAPS_PER_PAUSE = 10;
+    /** A prime number, so that a task with a regular interval neither always meets nor always misses its trial. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(29);
 
-    private final boolean forMaster;
-    private Duration longestPause = LONGEST_PAUSE;
-    private long longestGap;
-    private long length;
+    /** An unused trial lapses after this time. Otherwise every attempt of a rare task would be a trial. */
+    private static final Duration TRIAL_OFFERED_FOR = Duration.ofSeconds(3);
 
-    /** The average number of failures between two successes. A task that often fails needs a longer streak for a mark. */
-    private double usualLength;
+    private static final Duration PAUSE_IF_KEY_HALTS = Duration.ofMinutes(10);
+    private static final Duration SHORTEST_MARK = Duration.ofMinutes(1);
 
+    /** Which attempts a streak counts. */
+    enum Scope {
+        ONE_TASK,
+        ALL_TASKS
+    }
+
+    private final Scope scope;
+    private final Map<String, Long> failuresByTask = new HashMap<>();
+
+    /** Failures count as usual for the task until it has succeeded this many more times. */
+    private int successesUntilUnusual;
+
+    private boolean hasHaltedKey;
     private long firstFailureAt;
     private @Nullable Long lastOutcomeAt;
+    private @Nullable Long lastSuccessAt;
     private @Nullable String reason;
     private Duration pause = FIRST_PAUSE;
     private @Nullable Long trialAt;
-    private long markedAt;
 
-    FailureStreak(TaskDefinition task) {
-        forMaster = task.role() == Role.MASTER;
+    FailureStreak(Scope scope) {
+        this.scope = scope;
     }
 
-    /** Adds an outcome. An exception of a {@code MASTER} task ends the streak, because no other node can be compared. */
-    synchronized void record(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
-        if (forMaster && reason != null && mark(now) == null) {
-            // A former master gets no trials, so no success could end its streak.
-            length = 0;
-            reason = null;
+    synchronized void addSuccess(long now) {
+        if (hasFailedLast()) {
+            successesUntilUnusual = reason == null ? FAILURES_TO_MARK : 0;
+            failuresByTask.clear();
         }
-        if (outcome instanceof Outcome.Succeeded || (forMaster && outcome instanceof Outcome.Failed)) {
-            boolean wasOutage = trialAt != null && now - markedAt >= FIRST_PAUSE.toNanos();
-            if (!wasOutage) {
-                usualLength += (Math.min(length, failuresToMark()) - usualLength) * LEARNING_RATE;
-            }
-            longestGap = 0;
-            longestPause = LONGEST_PAUSE;
-            length = 0;
-            lastOutcomeAt = now;
-            reason = null;
-            pause = FIRST_PAUSE;
-            trialAt = null;
-        } else if (outcome instanceof Outcome.Failed failed) {
-            if (isEvidence(failed)) {
-                addFailure(describe(failed), now);
-            }
-        } else if (hasHung(task, outcome, tookNanos, now)) {
-            addFailure(describeTimeouts(task), now);
+        successesUntilUnusual = Math.max(0, successesUntilUnusual - 1);
+        hasHaltedKey = false;
+        lastOutcomeAt = now;
+        lastSuccessAt = now;
+        reason = null;
+        pause = FIRST_PAUSE;
+        trialAt = null;
+    }
+
+    synchronized void addFailure(TaskDefinition task, String how, long now) {
+        if (!hasFailedLast()) {
+            firstFailureAt = now;
         }
+        failuresByTask.merge(task.name(), 1L, Long::sum);
+        hasHaltedKey |= haltsKey(task);
+        lastOutcomeAt = now;
+        if (reason == null && isLongEnoughToMark(task)) {
+            reason = how;
+            startFirstPause(now);
+        }
+    }
+
+    private boolean isLongEnoughToMark(TaskDefinition task) {
+        if (scope == Scope.ONE_TASK) {
+            return failuresByTask.getOrDefault(task.name(), 0L)
+                    >= (successesUntilUnusual > 0 ? FAILURES_TO_MARK_IF_USUAL : FAILURES_TO_MARK);
+        }
+        long counted = failuresByTask.values().stream()
+                .mapToLong(failures -> Math.min(failures, FAILURES_PER_TASK))
+                .sum();
+        return counted >= FAILURES_TO_MARK_ALL_TASKS;
+    }
+
+    /** Returns whether one failed attempt halts the later tasks of its key. */
+    private static boolean haltsKey(TaskDefinition task) {
+        return task.isDurable() && task.flow().isOrdered() && task.retry().maxAttempts() == 1;
+    }
+
+    /** Returns how an attempt has failed, or null if its outcome is no evidence against the node. */
+    synchronized @Nullable String describeFailure(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+        if (outcome instanceof Outcome.Failed failed) {
+            return isEvidence(failed) ? describe(failed) : null;
+        }
+        return hasHung(task, outcome, tookNanos, now) ? describeTimeouts(task) : null;
     }
 
     /** Returns false for a snooze, and for the rejection of a user or an argument. */
@@ -101,66 +131,61 @@ final class FailureStreak {
      */
     private boolean hasHung(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
         boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
-        boolean ranWholeTimeout = tookNanos >= 0.9 * task.timeout().toNanos();
-        return timedOut && (length > 0 || (ranWholeTimeout && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
+        return timedOut
+                && (hasFailedLast()
+                        || (ranWholeTimeout(task, tookNanos) && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
     }
 
-    private void addFailure(String how, long now) {
-        if (length++ == 0) {
-            firstFailureAt = now;
-        } else if (trialAt == null && lastOutcomeAt != null && !forMaster) {
-            scalePauses(now - lastOutcomeAt, now - firstFailureAt);
-        }
-        lastOutcomeAt = now;
-        boolean isLong = forMaster
-                ? length >= MASTER_TIMEOUTS_TO_MARK && now - firstFailureAt >= MASTER_TIMEOUTS_SPAN.toNanos()
-                : length >= failuresToMark();
-        if (isLong && reason == null) {
-            reason = how;
-            startFirstPause(now);
-        }
+    static boolean ranWholeTimeout(TaskDefinition task, long tookNanos) {
+        return tookNanos >= 0.9 * task.timeout().toNanos();
     }
 
-    /** Ignores the longest gap, because an idle period between two bursts does not make a task rare. */
-    private void scalePauses(long gap, long sumOfGaps) {
-        longestGap = Math.max(longestGap, gap);
-        Duration scaled = Duration.ofNanos((sumOfGaps - longestGap) / Math.max(1, length - 2) * GAPS_PER_PAUSE);
-        pause = Durations.max(FIRST_PAUSE, scaled.dividedBy(2));
-        longestPause = Durations.max(LONGEST_PAUSE, scaled);
-    }
-
-    private void startFirstPause(long now) {
-        if (trialAt == null) {
-            markedAt = now;
-            trialAt = now + pause.toNanos();
-        }
-    }
-
-    private long failuresToMark() {
-        return Math.min(Math.round(FAILURES_TO_MARK * (1 + usualLength)), MOST_FAILURES_TO_MARK);
-    }
-
-    /** Returns how the task keeps failing, or null. A mark that no attempt confirms expires. */
+    /**
+     * Returns how the attempts keep failing, or null. A mark that no attempt confirms expires. It lasts as long as the failures have
+     * lasted, so that the mark of a rare task does not expire between two attempts.
+     */
     synchronized @Nullable String mark(long now) {
-        return reason != null && hasOutcomeWithin(longestPause.plus(longestPause), now) ? reason : null;
+        if (reason == null || lastOutcomeAt == null) {
+            return null;
+        }
+        Duration lifetime = Durations.max(SHORTEST_MARK, Duration.ofNanos(lastOutcomeAt - firstFailureAt));
+        return hasOutcomeWithin(hasHaltedKey ? lifetime.plus(PAUSE_IF_KEY_HALTS) : lifetime, now) ? reason : null;
     }
 
     synchronized boolean hasOutcomeWithin(Duration period, long now) {
         return lastOutcomeAt != null && now - lastOutcomeAt < period.toNanos();
     }
 
+    synchronized boolean hasSucceededSince(long time) {
+        return lastSuccessAt != null && lastSuccessAt - time >= 0;
+    }
+
     synchronized boolean hasFailedLast() {
-        return length > 0;
+        return !failuresByTask.isEmpty();
     }
 
-    /** Returns whether the pause is over. If the mark comes from the member record, the first query starts the pause. */
-    synchronized boolean isTrialDue(long now) {
-        startFirstPause(now);
-        return trialAt != null && now - trialAt >= 0;
+    /** Returns whether the task may be a trial now. If the mark comes from the member record, the first query starts the pause. */
+    synchronized boolean isTrialDue(TaskDefinition task, long now) {
+        long next = startFirstPause(now);
+        while (now - next >= TRIAL_OFFERED_FOR.toNanos()) {
+            next = startNextPause(now);
+        }
+        return now - next >= 0 && !(haltsKey(task) && hasOutcomeWithin(PAUSE_IF_KEY_HALTS, now));
     }
 
-    synchronized void startTrial(long now) {
-        pause = Durations.min(pause.plus(pause), longestPause);
-        trialAt = now + pause.toNanos();
+    /** Starts the first pause unless it has started, and returns the time of the next trial. */
+    private long startFirstPause(long now) {
+        if (trialAt == null) {
+            trialAt = now + pause.toNanos();
+        }
+        return trialAt;
+    }
+
+    /** Ends the current trial, and returns the time of the next. */
+    synchronized long startNextPause(long now) {
+        long current = startFirstPause(now);
+        pause = Durations.min(pause.plus(pause), LONGEST_PAUSE);
+        trialAt = current + pause.toNanos();
+        return trialAt;
     }
 }

@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.Role;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
@@ -15,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the {@code MASTER} tasks whose attempts on this node keep failing or do not return. No other node can run these tasks, so the
- * status must show the problem even if the master stays. Times are monotonic nanoseconds. The monitor of this object guards all state.
+ * status must show the problem even if the master stays. {@link HandOverCauses} decides whether it stays.
+ * Times are monotonic nanoseconds. The monitor of this object guards all state.
  */
 public final class MasterTaskWatch {
 
@@ -31,44 +33,108 @@ public final class MasterTaskWatch {
     /** Keeps the member record small. */
     private static final int MAX_TASKS = 20;
 
-    /**
-     * The attempts of one task that have failed since its last success.
-     *
-     * @param timedOut whether the attempts from {@code firstAt} on have timed out. Otherwise they have thrown
-     */
-    private record Streak(String how, boolean timedOut, int length, long firstAt, long lastAt) {}
+    /** Timeouts that lie closer together can be the end of one peak. */
+    private static final Duration SHORTEST_HANG = Duration.ofSeconds(3);
+
+    /** The attempts of one task that have failed since its last success. */
+    private static final class Streak {
+        String how = "";
+        int length;
+        long lastAt;
+
+        /** Whether the attempts from {@link #firstAt} on have timed out. Otherwise they have thrown. */
+        boolean timedOut;
+
+        long firstAt;
+
+        /** Whether one of those attempts ran for its whole timeout. Under overload, attempts lose their time in a queue instead. */
+        boolean hangs;
+
+        /** The failures from {@link #evidenceFrom} on. They count against the node until any {@code MASTER} task succeeds. */
+        int evidence;
+
+        long evidenceFrom;
+
+        void add(String newHow, boolean isTimeout, boolean ranWholeTimeout, long now) {
+            boolean isSameKind = length > 0 && timedOut == isTimeout;
+            // A reported text stays the same, because each change is a write of the member record.
+            how = isSameKind && length >= MANY ? how : newHow;
+            firstAt = isSameKind ? firstAt : now;
+            boolean isHang = isTimeout && (hangs || ranWholeTimeout);
+            boolean isFromEarlierMastership = evidence >= MANY && !isRecent(now);
+            if (evidence == 0 || isHang != hangs || isFromEarlierMastership) {
+                evidence = 0;
+                evidenceFrom = now;
+            }
+            evidence++;
+            length++;
+            timedOut = isTimeout;
+            hangs = isHang;
+            lastAt = now;
+        }
+
+        boolean isRecent(long now) {
+            return now - lastAt < REPORTED_FOR.toNanos();
+        }
+    }
 
     private final Map<String, Streak> streaks = new HashMap<>();
     private @Nullable Long lastSuccessAt;
 
     /** Adds the outcome of an attempt of any kind that this node has executed. */
-    public void recordRun(TaskDefinition task, Outcome outcome, long now) {
+    public void recordRun(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
         if (task.role() != Role.MASTER) {
             return;
         }
         synchronized (this) {
             if (outcome instanceof Outcome.Succeeded) {
                 streaks.remove(task.name());
+                streaks.values().forEach(streak -> streak.evidence = 0);
                 lastSuccessAt = now;
             } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
-                addFailure(task, FailureStreak.describe(failed), false, now);
+                streak(task).add(FailureStreak.describe(failed), false, false, now);
             } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
-                addFailure(task, FailureStreak.describeTimeouts(task), true, now);
+                boolean ranWholeTimeout = FailureStreak.ranWholeTimeout(task, tookNanos);
+                streak(task).add(FailureStreak.describeTimeouts(task), true, ranWholeTimeout, now);
             }
         }
     }
 
-    private void addFailure(TaskDefinition task, String how, boolean timedOut, long now) {
-        streaks.merge(
-                task.name(),
-                new Streak(how, timedOut, 1, now, now),
-                // A reported text stays the same, because each change is a write of the member record.
-                (earlier, next) -> new Streak(
-                        earlier.length() >= MANY && earlier.timedOut() == timedOut ? earlier.how() : how,
-                        timedOut,
-                        earlier.length() + 1,
-                        earlier.timedOut() == timedOut ? earlier.firstAt() : now,
-                        now));
+    private Streak streak(TaskDefinition task) {
+        return streaks.computeIfAbsent(task.name(), name -> new Streak());
+    }
+
+    /** Returns whether many attempts of any tasks have recently failed, and none has succeeded since. */
+    synchronized boolean keepsFailing(long now) {
+        int failures = streaks.values().stream()
+                .filter(streak -> streak.isRecent(now))
+                .mapToInt(streak -> streak.evidence)
+                .sum();
+        return failures >= MANY;
+    }
+
+    /**
+     * Returns how each task fails that keeps timing out while no task succeeds.
+     *
+     * @param known the tasks that stay in the result even if another task has succeeded
+     */
+    synchronized Map<String, String> hangingTasks(Set<String> known, long now) {
+        Map<String, String> hanging = new TreeMap<>();
+        streaks.forEach((task, streak) -> {
+            boolean isLong = streak.evidence >= MANY && streak.lastAt - streak.evidenceFrom >= SHORTEST_HANG.toNanos();
+            if (streak.hangs && streak.isRecent(now) && (isLong || known.contains(task))) {
+                hanging.put(task, streak.how);
+            }
+        });
+        return hanging;
+    }
+
+    /** Returns whether the attempt runs within its timeout, and its task does not hang. */
+    synchronized boolean maySucceed(OpenAttempt attempt, long now) {
+        Streak streak = streaks.get(attempt.task().name());
+        return !attempt.runningFor().isZero()
+                && attempt.age().compareTo(attempt.task().timeout()) < 0
+                && (streak == null || !streak.hangs || !streak.isRecent(now));
     }
 
     /** Returns the problems by task name. */
@@ -76,9 +142,9 @@ public final class MasterTaskWatch {
         boolean nothingSucceeds = lastSuccessAt == null || now - lastSuccessAt >= PATIENCE.toNanos();
         TreeMap<String, MasterTaskProblem> problems = new TreeMap<>();
         streaks.forEach((task, streak) -> {
-            if (streak.length() >= MANY && now - streak.lastAt() < REPORTED_FOR.toNanos()) {
-                boolean hangs = streak.timedOut() && streak.lastAt() - streak.firstAt() >= PATIENCE.toNanos();
-                problems.put(task, new MasterTaskProblem(streak.how(), hangs && nothingSucceeds));
+            if (streak.length >= MANY && streak.isRecent(now)) {
+                boolean hangs = streak.timedOut && streak.lastAt - streak.firstAt >= PATIENCE.toNanos();
+                problems.put(task, new MasterTaskProblem(streak.how, hangs && nothingSucceeds));
             }
         });
         // The calls in the queue count too, because they may wait behind one hanging call of their key.

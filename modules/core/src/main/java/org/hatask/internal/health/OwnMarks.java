@@ -3,11 +3,15 @@ package org.hatask.internal.health;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -30,51 +34,84 @@ public final class OwnMarks {
     private static final int MAX_REASON = 300;
 
     private final Verdict verdict;
+    private final MasterTaskWatch masterTasks;
+    private final HandOverCauses causes;
+    private Map<String, String> hanging = Map.of();
+    private boolean handsOver;
     private @Nullable Long unfitSince;
     private @Nullable Long lastCauseAt;
     private boolean hadCause;
     private Duration backoff = FIRST_BACKOFF;
 
-    public OwnMarks(Verdict verdict) {
+    public OwnMarks(Verdict verdict, MasterTaskWatch masterTasks) {
         this.verdict = verdict;
+        this.masterTasks = masterTasks;
+        causes = new HandOverCauses(verdict, masterTasks);
     }
 
     /**
      * Returns the current marks.
      *
+     * @param attempts the open attempts of {@code MASTER} tasks
      * @param unfit why this node should get no work, or null
      * @param now the time in monotonic nanoseconds
      */
     public NodeMarks next(
-            ClusterView view, Collection<TaskDefinition> tasks, boolean starting, @Nullable String unfit, long now) {
+            ClusterView view,
+            Collection<TaskDefinition> tasks,
+            List<OpenAttempt> attempts,
+            boolean starting,
+            @Nullable String unfit,
+            long now) {
         String reason = unfit == null ? null : OneLine.of(unfit, MAX_REASON);
         if (reason == null) {
             unfitSince = null;
         } else if (unfitSince == null) {
             unfitSince = now;
         }
-        String cause = unfitSince != null && now - unfitSince >= HAND_OVER_AFTER.toNanos() ? reason : null;
-        Map<String, String> failing = new HashMap<>();
-        for (TaskDefinition task : tasks) {
-            String failure = verdict.failure(view.self(), task);
-            if (failure != null && failing.size() < MAX_TASKS) {
-                failing.put(task.name(), failure);
-            }
-            if (failure != null && cause == null && task.role() == Role.MASTER) {
-                cause = "task " + task + " " + failure;
-            }
-        }
+        hanging = causes.nextHangingTasks(attempts, handsOver, now);
+        String failure = causes.nextFailure(view, tasks, handsOver, now);
+        String cause = unfitSince != null && now - unfitSince >= HAND_OVER_AFTER.toNanos()
+                ? reason
+                : hanging.entrySet().stream()
+                        .map(task -> "task " + task.getKey() + " " + task.getValue())
+                        .findFirst()
+                        .orElse(failure);
         boolean backingOff = updateBackoff(cause != null, now);
-        boolean handsOver = cause != null
+        handsOver = cause != null
                 && view.members().stream()
                         .filter(node -> node.mayBecomeMaster() && !node.marks().avoidsMastership())
                         .anyMatch(node -> !node.isSameProcessAs(view.self()) && verdict.isReachable(node));
         return new NodeMarks(
                 starting,
                 reason,
-                failing,
+                failingTasks(view.self(), tasks),
                 handsOver ? view.self().id() + " cannot do its work: " + cause : null,
-                backingOff);
+                backingOff,
+                masterTasks.problems(attempts, now),
+                causes.nextSucceedingTasks(view, tasks, now).stream()
+                        .limit(MAX_TASKS)
+                        .toList());
+    }
+
+    private Map<String, String> failingTasks(Node self, Collection<TaskDefinition> tasks) {
+        Map<String, String> failing = new HashMap<>();
+        String howAll = verdict.markOfAllTasks(self);
+        if (howAll != null) {
+            failing.put(NodeMarks.ALL_TASKS, howAll);
+        }
+        for (TaskDefinition task : tasks) {
+            String how = task.role() == Role.MASTER ? hanging.get(task.name()) : verdict.markOfTask(self, task);
+            if (how != null && failing.size() < MAX_TASKS) {
+                failing.put(task.name(), how);
+            }
+        }
+        return failing;
+    }
+
+    /** Returns the hanging {@code MASTER} tasks for which the latest marks ask for a hand-over. */
+    public Set<String> tasksToHandOver() {
+        return handsOver ? hanging.keySet() : Set.of();
     }
 
     /** Doubles the backoff for each new cause, and returns whether the node is backing off. */

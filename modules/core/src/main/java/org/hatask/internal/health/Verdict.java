@@ -1,5 +1,7 @@
 package org.hatask.internal.health;
 
+import static org.hatask.internal.cluster.NodeMarks.ALL_TASKS;
+
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,13 +16,15 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.health.FailureStreak.Scope;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Answers whether a node should run a task now. Calls, claims, schedules and the status ask this class, and the elections read
  * the {@link NodeMarks} that are published from it.
  *
- * <p>A node has up to two <em>marks</em> for a task: the node is unfit or starting, and the task keeps failing there. The node is
+ * <p>A node has up to two <em>marks</em> for a task: the node is unfit or starting, and the task, or one task after another,
+ * keeps failing there. {@link MasterTaskWatch} judges {@code MASTER} tasks instead. The node is
  * <em>excluded</em> from the task while a reachable alternative has less severe marks. So a task that fails everywhere excludes no node,
  * and one node always remains. A <em>trial</em> is an attempt that tests whether a failing node has recovered. The circuit breakers
  * of {@link NodeHealth} then choose among the remaining nodes, because a slow node is better than a failing one.
@@ -45,7 +49,7 @@ public final class Verdict {
     private final NodeHealthGate breakers;
     private final LongSupplier nanoTime;
 
-    /** By incarnation and task name. The streaks of other nodes cover only this node's calls. */
+    /** By incarnation, and by task name or {@link NodeMarks#ALL_TASKS}. The streaks of other nodes cover only this node's calls. */
     private final Map<String, Map<String, FailureStreak>> streaks = new ConcurrentHashMap<>();
 
     public Verdict(Supplier<ClusterView> view, NodeHealthGate breakers, LongSupplier nanoTime) {
@@ -60,16 +64,49 @@ public final class Verdict {
 
     /** Adds the outcome of an attempt of any kind that this node has executed. */
     public void recordRun(TaskDefinition task, Outcome outcome, long tookNanos) {
-        if (task.role() != Role.ALL) {
-            streak(view.get().self(), task).record(task, outcome, tookNanos, nanoTime.getAsLong());
-        }
+        record(view.get().self(), task, outcome, tookNanos);
     }
 
     /** Adds the outcome of an attempt that this node has sent. */
     public void recordCall(Node node, TaskDefinition task, Outcome outcome, long tookNanos) {
-        if ((task.role() == Role.ANY || task.role() == Role.WORKER) && !isSelf(node)) {
-            streak(node, task).record(task, outcome, tookNanos, nanoTime.getAsLong());
+        if (!isSelf(node)) {
+            record(node, task, outcome, tookNanos);
         }
+    }
+
+    private void record(Node node, TaskDefinition task, Outcome outcome, long tookNanos) {
+        long now = nanoTime.getAsLong();
+        FailureStreak streak = streak(node, task.name());
+        if (outcome instanceof Outcome.Succeeded) {
+            streak.addSuccess(now);
+            if (isJudged(task)) {
+                streak(node, ALL_TASKS).addSuccess(now);
+            }
+            return;
+        }
+        String how = streak.describeFailure(task, outcome, tookNanos, now);
+        if (how != null) {
+            streak.addFailure(task, how, now);
+            if (isJudged(task) && mayWorkElsewhere(task, node)) {
+                streak(node, ALL_TASKS).addFailure(task, how, now);
+            }
+        }
+    }
+
+    /** Returns whether failures of the task can mark a node, which needs a choice between nodes. */
+    private static boolean isJudged(TaskDefinition task) {
+        return task.role() == Role.ANY || task.role() == Role.WORKER;
+    }
+
+    /** A task that no other node runs, or that fails on the others too, shows nothing about the other tasks of this node. */
+    private boolean mayWorkElsewhere(TaskDefinition task, Node node) {
+        ClusterView current = view.get();
+        return current.members().stream()
+                .filter(other -> !other.isSameProcessAs(node) && other.canReceiveTasks())
+                .filter(other -> task.role() == Role.ANY || !current.isMaster(other))
+                .filter(other -> other.mayHaveTask(task.nameOn(other))
+                        && task.labelsMissingOn(other).isEmpty())
+                .anyMatch(other -> markOfTask(other, task) == null);
     }
 
     /**
@@ -82,14 +119,19 @@ public final class Verdict {
         if (severity == 0 || alternatives.noneMatch(other -> severity(other, task) < severity && isReachable(other))) {
             return Answer.RUN;
         }
-        return !marksOf(node).avoidsWork() && streak(node, task).isTrialDue(nanoTime.getAsLong())
+        return !marksOf(node).avoidsWork() && streakForTrials(node, task).isTrialDue(task, nanoTime.getAsLong())
                 ? Answer.TRIAL
                 : Answer.YIELD;
     }
 
     /** Uses up the trial, and starts a longer pause. */
     public void startTrial(Node node, TaskDefinition task) {
-        streak(node, task).startTrial(nanoTime.getAsLong());
+        streakForTrials(node, task).startNextPause(nanoTime.getAsLong());
+    }
+
+    /** The tasks share their trials while the node is marked for all of them. */
+    private FailureStreak streakForTrials(Node node, TaskDefinition task) {
+        return streak(node, markOfAllTasks(node) == null ? task.name() : ALL_TASKS);
     }
 
     /** Returns whether a retry may be left to the other node, because that node is reachable and has no worse marks than this one. */
@@ -100,7 +142,7 @@ public final class Verdict {
 
     /** Returns whether the last known attempt of the task on the node has failed. */
     public boolean hasFailedLast(Node node, TaskDefinition task) {
-        return streak(node, task).hasFailedLast();
+        return streak(node, task.name()).hasFailedLast();
     }
 
     public boolean isMarked(Node node, TaskDefinition task) {
@@ -112,10 +154,46 @@ public final class Verdict {
         return (marksOf(node).avoidsWork() ? 1 : 0) + (failure(node, task) == null ? 0 : 2);
     }
 
-    /** Returns how the task keeps failing on the node, as a phrase that follows the task's name, or null. */
+    /** Returns a clause that tells why the node counts as failing for the task, or null. */
     public @Nullable String failure(Node node, TaskDefinition task) {
-        FailureStreak streak = streak(node, task);
-        String published = isSelf(node) ? null : node.marks().failing().get(task.nameOn(node));
+        if (!isJudged(task)) {
+            return null;
+        }
+        String how = markOfTask(node, task);
+        if (how != null) {
+            return "task " + task + " " + how;
+        }
+        String howAll = markOfAllTasks(node);
+        return howAll == null ? null : describeAllTasks(howAll);
+    }
+
+    /** Returns the clause for a mark that applies to all tasks. */
+    public static String describeAllTasks(String how) {
+        return "one task after another " + how;
+    }
+
+    /** Returns how the task itself keeps failing on the node, as a phrase that follows the task's name, or null. */
+    @Nullable
+    String markOfTask(Node node, TaskDefinition task) {
+        return isJudged(task) ? mark(node, streak(node, task.name()), task.nameOn(node)) : null;
+    }
+
+    @Nullable
+    String markOfAllTasks(Node node) {
+        return mark(node, streak(node, ALL_TASKS), ALL_TASKS);
+    }
+
+    /** Returns whether the node is marked for the task, and the task's latest attempt there has failed. */
+    boolean keepsFailing(Node node, TaskDefinition task) {
+        return failure(node, task) != null && streak(node, task.name()).hasFailedLast();
+    }
+
+    boolean hasSucceededHereSince(TaskDefinition task, long time) {
+        return streak(view.get().self(), task.name()).hasSucceededSince(time);
+    }
+
+    private @Nullable String mark(Node node, FailureStreak streak, String publishedName) {
+        String published = isSelf(node) ? null : node.marks().failing().get(publishedName);
         boolean hasFailedLast = streak.hasFailedLast();
         if (published == null && !hasFailedLast) {
             return null; // The usual case needs no clock.
@@ -155,8 +233,9 @@ public final class Verdict {
         return node.isSameProcessAs(view.get().self());
     }
 
-    private FailureStreak streak(Node node, TaskDefinition task) {
+    private FailureStreak streak(Node node, String name) {
+        Scope scope = name.equals(ALL_TASKS) ? Scope.ALL_TASKS : Scope.ONE_TASK;
         return streaks.computeIfAbsent(node.incarnation(), any -> new ConcurrentHashMap<>())
-                .computeIfAbsent(task.name(), any -> new FailureStreak(task));
+                .computeIfAbsent(name, any -> new FailureStreak(scope));
     }
 }

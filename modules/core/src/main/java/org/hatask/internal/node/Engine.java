@@ -132,7 +132,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         MasterTaskWatch masterTasks = new MasterTaskWatch();
         executor.reportRunsTo((task, outcome, tookNanos) -> {
             verdict.recordRun(task, outcome, tookNanos);
-            masterTasks.recordRun(task, outcome, System.nanoTime());
+            masterTasks.recordRun(task, outcome, tookNanos, System.nanoTime());
         });
         marks = new MarkPublisher(this, verdict, masterTasks, context);
         memoryPort = network == null ? null : new MemoryPort(network);

@@ -38,7 +38,6 @@ public final class MarkPublisher {
 
     private final Engine engine;
     private final Verdict verdict;
-    private final MasterTaskWatch masterTasks;
     private final ConfigurableApplicationContext context;
     private final ApplicationFitness fitness;
     private final OwnMarks marks;
@@ -51,9 +50,8 @@ public final class MarkPublisher {
     MarkPublisher(Engine engine, Verdict verdict, MasterTaskWatch masterTasks, ConfigurableApplicationContext context) {
         this.engine = engine;
         this.verdict = verdict;
-        this.masterTasks = masterTasks;
         this.context = context;
-        marks = new OwnMarks(verdict);
+        marks = new OwnMarks(verdict, masterTasks);
         fitness = new ApplicationFitness(context, this::tick);
         context.addApplicationListener(fitness);
     }
@@ -77,12 +75,13 @@ public final class MarkPublisher {
         String stuck = engine.watchdog().state().suspect();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
-                        view,
-                        engine.tasks().all(),
-                        fitness.isStarting(),
-                        stuck != null ? stuck : fitness.problem(now),
-                        now)
-                .withMasterTasks(masterTasks.problems(engine.executor().openMasterAttempts(), now));
+                view,
+                engine.tasks().all(),
+                engine.executor().openMasterAttempts(),
+                fitness.isStarting(),
+                stuck != null ? stuck : fitness.problem(now),
+                now);
+        engine.executor().drains().setHangingTasks(marks.tasksToHandOver());
         boolean isStartupStep = before.starting() != after.starting();
         if (!after.equals(before) && (isStartupStep || now - nextWriteAt >= 0)) {
             nextWriteAt = isStartupStep ? now : now + WRITE_PAUSE.toNanos();
@@ -152,9 +151,13 @@ public final class MarkPublisher {
             found.add(finding(node, isStarting ? Finding.Kind.STARTING : Finding.Kind.UNFIT, null, unfit));
         }
         node.marks().failing().forEach((name, how) -> {
-            if (engine.tasks()
+            if (name.equals(NodeMarks.ALL_TASKS)) {
+                if (engine.tasks().all().stream().anyMatch(task -> isExcluded(task, node, view))) {
+                    found.add(finding(node, Finding.Kind.FAILING, null, Verdict.describeAllTasks(how)));
+                }
+            } else if (engine.tasks()
                     .find(name)
-                    .filter(task -> isNodeAtFault(task, node, view))
+                    .filter(task -> task.role() == Role.MASTER || isExcluded(task, node, view))
                     .isPresent()) {
                 found.add(finding(node, Finding.Kind.FAILING, name, "task " + name + " " + how));
             }
@@ -163,9 +166,9 @@ public final class MarkPublisher {
     }
 
     /** Returns whether a failing task is evidence against the node, which it is not if the task fails everywhere. */
-    private boolean isNodeAtFault(TaskDefinition task, Node node, ClusterView view) {
-        if (task.role() == Role.MASTER) {
-            return true;
+    private boolean isExcluded(TaskDefinition task, Node node, ClusterView view) {
+        if (task.role() == Role.MASTER || task.role() == Role.ALL) {
+            return false;
         }
         List<Node> candidates =
                 RoleRouter.compatible(RoleRouter.candidates(view, task, view.partition(task.group(), null)), task);

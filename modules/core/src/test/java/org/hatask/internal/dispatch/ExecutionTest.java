@@ -91,6 +91,9 @@ class ExecutionTest {
         @HaTask(retry = @Retry(maxAttempts = 3), onNodeLoss = NodeLoss.FAIL)
         public void failsOnNodeLoss() {}
 
+        @HaTask(role = Role.MASTER, timeout = "10s", retry = @Retry(maxAttempts = 3))
+        public void retriedOnMaster() {}
+
         @HaTask(role = Role.ALL, timeout = "10s", retry = @Retry(maxAttempts = 3, delay = "0s"))
         public void all() {}
 
@@ -1050,6 +1053,32 @@ class ExecutionTest {
         assertThat(thrown(execution.next()))
                 .isInstanceOf(TaskRejectedException.class)
                 .hasMessageContaining("Waited 19s.");
+    }
+
+    @Test
+    void aCallWithRetryGetsANewDeadlineFromAHangingMasterButNotFromAFullOne() {
+        assertThat(secondsUntilTheMasterRejects()).isEqualTo(10);
+
+        verdict.recordRun(
+                Tasks.of(Desk.class, "retriedOnMaster"),
+                TIMED_OUT,
+                Duration.ofSeconds(10).toNanos());
+
+        assertThat(secondsUntilTheMasterRejects()).isEqualTo(20);
+    }
+
+    private long secondsUntilTheMasterRejects() {
+        long start = nanos;
+        Execution execution = execution("retriedOnMaster");
+        Node master = tried(execution.next()).node();
+        nanos += Duration.ofSeconds(9).toNanos();
+        execution.onOutcome(master, busy(Duration.ofMinutes(1)));
+        Step step = execution.next();
+        for (; step instanceof Step.Wait; step = execution.next()) {
+            pass(step);
+        }
+        assertThat(thrown(step)).isInstanceOf(TaskRejectedException.class);
+        return Duration.ofNanos(nanos - start).toSeconds();
     }
 
     @Test

@@ -199,6 +199,18 @@ class DrainsTest {
         assertThat(longestHold.get("quick")).isLessThanOrEqualTo(takes);
     }
 
+    @Test
+    void aHangingTaskIsLeftToTheNextMasterWhileOtherCallsFinish() {
+        drains.setHangingTasks(Set.of(Tasks.of(Desk.class, "urgent").name()));
+        assertThat(start("urgent", ENDLESS, 0)).as("before the hand-over").isTrue();
+        streams.add(new Stream("urgent", ENDLESS, 0, 50));
+        start("slow", 500, 0);
+
+        assertThat(handOver()).isBetween(500L, 600L);
+
+        assertThat(interrupted).containsExactly("urgent");
+    }
+
     static LongStream startsOfTheHandOver() {
         return LongStream.range(1, 40).map(half -> half * 500);
     }

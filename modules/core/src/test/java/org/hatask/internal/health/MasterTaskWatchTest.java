@@ -45,7 +45,7 @@ class MasterTaskWatchTest {
     private void runEverySecond(int times, TaskDefinition task, Outcome outcome) {
         for (int i = 0; i < times; i++) {
             now += Duration.ofSeconds(1).toNanos();
-            watch.recordRun(task, outcome, now);
+            watch.recordRun(task, outcome, task.timeout().toNanos(), now);
         }
     }
 

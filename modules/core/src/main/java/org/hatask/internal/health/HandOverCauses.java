@@ -1,0 +1,109 @@
+package org.hatask.internal.health;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.hatask.Role;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides whether the failures of {@code MASTER} tasks are the fault of this node, so that it should hand over. That is assumed in two
+ * cases: a task hangs while no other succeeds, or the tasks fail and so does an {@code ANY} task that works on another node. Times are
+ * monotonic nanoseconds. Not thread-safe.
+ */
+final class HandOverCauses {
+
+    /** How long a hand-over waits for the attempts of other tasks, whose success would show that the node works. */
+    private static final Duration LONGEST_WAIT = Duration.ofMinutes(1);
+
+    private final Verdict verdict;
+    private final MasterTaskWatch masterTasks;
+
+    /** Since when this node has seen another member's mark for each task. */
+    private final Map<String, Long> markSeenAt = new HashMap<>();
+
+    private @Nullable Long hangingSince;
+    private Map<String, String> hanging = Map.of();
+    private @Nullable String failure;
+
+    HandOverCauses(Verdict verdict, MasterTaskWatch masterTasks) {
+        this.verdict = verdict;
+        this.masterTasks = masterTasks;
+    }
+
+    /**
+     * Returns how each task hangs that is a cause to hand over.
+     *
+     * @param handsOver whether a hand-over has begun, which the other tasks then neither delay nor cancel
+     */
+    Map<String, String> nextHangingTasks(List<OpenAttempt> attempts, boolean handsOver, long now) {
+        Map<String, String> found = masterTasks.hangingTasks(handsOver ? hanging.keySet() : Set.of(), now);
+        if (found.isEmpty()) {
+            hangingSince = null;
+        } else if (hangingSince == null) {
+            hangingSince = now;
+        }
+        boolean waits = !handsOver
+                && hangingSince != null
+                && now - hangingSince < LONGEST_WAIT.toNanos()
+                && attempts.stream().anyMatch(attempt -> masterTasks.maySucceed(attempt, now));
+        hanging = waits ? Map.of() : found;
+        return hanging;
+    }
+
+    /**
+     * Returns a clause if {@code MASTER} tasks and an {@code ANY} task fail here, or null. A former master has no more {@code MASTER}
+     * attempts, so the cause lasts until the {@code ANY} task works here. Otherwise the partitions would return to a broken node.
+     */
+    @Nullable
+    String nextFailure(ClusterView view, Collection<TaskDefinition> tasks, boolean handsOver, long now) {
+        if (!(handsOver && failure != null) && !masterTasks.keepsFailing(now)) {
+            failure = null;
+            return null;
+        }
+        failure = tasks.stream()
+                .filter(task -> verdict.keepsFailing(view.self(), task))
+                .filter(task ->
+                        others(view).anyMatch(node -> node.marks().succeeding().contains(task.nameOn(node))))
+                .findFirst()
+                .map(task ->
+                        "its MASTER tasks keep failing, and so does task " + task + ", which works on another node")
+                .orElse(null);
+        return failure;
+    }
+
+    /** Returns the {@code ANY} tasks that have succeeded here since another member was marked for them. */
+    List<String> nextSucceedingTasks(ClusterView view, Collection<TaskDefinition> tasks, long now) {
+        List<String> succeeding = new ArrayList<>();
+        for (TaskDefinition task : tasks) {
+            if (task.role() == Role.ANY && others(view).anyMatch(node -> hasPublishedMark(node, task))) {
+                long seenAt = markSeenAt.computeIfAbsent(task.name(), name -> now);
+                if (verdict.hasSucceededHereSince(task, seenAt) && verdict.failure(view.self(), task) == null) {
+                    succeeding.add(task.name());
+                }
+            } else {
+                markSeenAt.remove(task.name());
+            }
+        }
+        return succeeding;
+    }
+
+    private static boolean hasPublishedMark(Node node, TaskDefinition task) {
+        Map<String, String> failing = node.marks().failing();
+        return failing.containsKey(task.nameOn(node)) || failing.containsKey(NodeMarks.ALL_TASKS);
+    }
+
+    private static Stream<Node> others(ClusterView view) {
+        return view.members().stream().filter(node -> !node.isSameProcessAs(view.self()));
+    }
+}
