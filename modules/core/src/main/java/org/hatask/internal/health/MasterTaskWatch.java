@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
@@ -38,6 +39,10 @@ public final class MasterTaskWatch {
 
     /** The attempts of one task that have failed since its last success. */
     private static final class Streak {
+
+        /** The retries of one stored task can time out again and again, which shows nothing about other calls. */
+        final boolean ofStoredTask;
+
         String how = "";
         int length;
         long lastAt;
@@ -55,11 +60,15 @@ public final class MasterTaskWatch {
 
         long evidenceFrom;
 
+        Streak(boolean ofStoredTask) {
+            this.ofStoredTask = ofStoredTask;
+        }
+
         void add(String newHow, boolean isTimeout, boolean ranWholeTimeout, long now) {
             boolean isSameKind = length > 0 && timedOut == isTimeout;
             // A reported text stays the same, because each change is a write of the member record.
             how = isSameKind && length >= MANY ? how : newHow;
-            firstAt = isSameKind ? firstAt : now;
+            firstAt = isSameKind && isRecent(now) ? firstAt : now;
             boolean isHang = isTimeout && (hangs || ranWholeTimeout);
             boolean isFromEarlierMastership = evidence >= MANY && !isRecent(now);
             if (evidence == 0 || isHang != hangs || isFromEarlierMastership) {
@@ -101,7 +110,7 @@ public final class MasterTaskWatch {
     }
 
     private Streak streak(TaskDefinition task) {
-        return streaks.computeIfAbsent(task.name(), name -> new Streak());
+        return streaks.computeIfAbsent(task.name(), name -> new Streak(task.isStored()));
     }
 
     /** Returns whether many attempts of any tasks have recently failed, and none has succeeded since. */
@@ -144,11 +153,13 @@ public final class MasterTaskWatch {
         streaks.forEach((task, streak) -> {
             if (streak.length >= MANY && streak.isRecent(now)) {
                 boolean hangs = streak.timedOut && streak.lastAt - streak.firstAt >= PATIENCE.toNanos();
-                problems.put(task, new MasterTaskProblem(streak.how, hangs && nothingSucceeds));
+                problems.put(task, new MasterTaskProblem(streak.how, hangs && nothingSucceeds && !streak.ofStoredTask));
             }
         });
         // The calls in the queue count too, because they may wait behind one hanging call of their key.
+        // Stored tasks are often long, so the status compares them with their earlier runs instead.
         List<OpenAttempt> late = attempts.stream()
+                .filter(attempt -> !attempt.task().isStored())
                 .filter(attempt -> attempt.age().compareTo(allowedTime(attempt.task())) >= 0)
                 .toList();
         for (OpenAttempt attempt : late) {
@@ -167,11 +178,12 @@ public final class MasterTaskWatch {
         return problems;
     }
 
-    /** Stored tasks have no limit here. They are often long, and the status compares them with their earlier runs. */
     private static Duration allowedTime(TaskDefinition task) {
         Duration declaredTimeout = task.runLimits().timeout();
-        boolean isLong = !declaredTimeout.equals(TaskDefinition.NO_LIMIT)
-                && declaredTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0;
-        return Durations.max(isLong ? declaredTimeout : PATIENCE, task.slowAfter());
+        Duration longTimeout = declaredTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0 ? declaredTimeout : PATIENCE;
+        // An ordered task never counts as slow, so it has only its declared value.
+        return Stream.of(longTimeout, task.slowAfter(), task.runLimits().slowAfter())
+                .filter(time -> !time.equals(TaskDefinition.NO_LIMIT))
+                .reduce(PATIENCE, Durations::max);
     }
 }

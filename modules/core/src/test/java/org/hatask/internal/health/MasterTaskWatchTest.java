@@ -7,8 +7,11 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
@@ -35,6 +38,12 @@ class MasterTaskWatchTest {
 
         @HaTask(role = Role.MASTER, slowAfter = "2m")
         public void export() {}
+
+        @HaTask(role = Role.MASTER, limit = @Limit(ordered = true))
+        public void book(@TaskKey String account) {}
+
+        @HaTask(role = Role.MASTER, delivery = Delivery.DURABLE, timeout = "3s")
+        public void stored() {}
     }
 
     private final TaskDefinition settle = Tasks.of(Desk.class, "settle");
@@ -106,6 +115,19 @@ class MasterTaskWatchTest {
             assertThat(problemsWith(5, Tasks.of(Desk.class, name), 119)).isEmpty();
             assertThat(problemsWith(5, Tasks.of(Desk.class, name), 120)).hasSize(1);
         }
-        assertThat(problemsWith(5, settle.asRun(), 3600)).isEmpty();
+        assertThat(problemsWith(5, Tasks.of(Desk.class, "stored").asRun(), 3600))
+                .isEmpty();
+    }
+
+    @Test
+    void aHangingCallOfAnOrderedTaskIsReported() {
+        assertThat(problemsWith(1, Tasks.of(Desk.class, "book"), 30)).hasSize(1);
+    }
+
+    @Test
+    void theTimeoutsOfAStoredTaskDoNotBlockTheMaster() {
+        runEverySecond(40, Tasks.of(Desk.class, "stored").asRun(), TIMED_OUT);
+
+        assertThat(problems()).extracting(MasterTaskProblem::blocking).containsExactly(false);
     }
 }
