@@ -176,6 +176,10 @@ public @interface HaTask {
      * task makes gets at most the remaining time of that task. A durable task also passes its remaining time to the Spring
      * transactions that it starts, and keeps its slot until the method ends.
      *
+     * <p>Spring prefers the timeout of a transaction to the query timeout of a {@code JdbcTemplate}, even if the query timeout is shorter.
+     * For a shorter limit in such a task, set the timeout of the transaction, or call {@code setQueryTimeout} in a
+     * {@code PreparedStatementSetter}.
+     *
      * <pre>
      * &#64;HaTask(timeout = "${reports.timeout:30s}")
      * public Report render(long reportId) { ... }

@@ -21,6 +21,9 @@ import java.lang.annotation.Target;
  * <p>A durable task or a scheduled run gets eight attempts after a lost database connection, unless its retry allows more for that
  * exception. {@link #noRetryFor()} and {@link NodeLoss#FAIL} turn this minimum off.
  *
+ * <p>A newly stored {@linkplain TaskContext#step(String, Class, TaskStep) step} starts the count of failures and the pauses again, at most
+ * 100 times for a task.
+ *
  * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
  * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
  *

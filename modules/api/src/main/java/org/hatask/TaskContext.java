@@ -209,6 +209,10 @@ public interface TaskContext {
      * <p>A step runs again if it throws, if the attempt is {@linkplain #isCancelled() stopped} during the step, or if the node dies before
      * the result is stored. Its exception arrives unchanged, even a checked exception, which this method does not declare.
      *
+     * <p>Once a shutdown of the node has begun, or a hand-over of the task's mastership, this method stops the attempt instead of starting
+     * a new step. It does not if another step is running, if an open transaction holds a finished step, if only this node can finish the
+     * task for another task that waits here, or with {@link NodeLoss#FAIL}.
+     *
      * <p>Steps are stored with the {@linkplain #saveCheckpoint checkpoint}, share its size limit, and like it commit or roll back with the
      * caller's transaction. The step runs on the calling thread, and this method blocks during a store outage. In a context of your own,
      * such as a fake in a unit test, this method only runs the step.
@@ -217,8 +221,8 @@ public interface TaskContext {
      * @param type the class of the result, or a superclass
      * @return the result, which may be null
      * @throws IllegalStateException before the step runs, if the task is not durable or is {@code @Transactional} as a whole, or if a step
-     *     of this name is running or has returned in this attempt. The name is free again after a rollback, or after an enclosing step
-     *     has thrown
+     *     of this name is running or has returned in this attempt. The name is free again after a rollback, after an enclosing step
+     *     has thrown, and in the next try of a retry annotation
      * @throws IllegalArgumentException before the step runs, if the name is invalid or the type cannot be serialized
      * @throws java.util.concurrent.CancellationException if the attempt was stopped
      * @throws TaskStoreException if this attempt no longer owns the task, or if the result is too large or cannot be serialized. In the

@@ -14,6 +14,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.hatask.spi.TaskMigration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -21,8 +22,15 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -35,6 +43,8 @@ import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests named steps. Each test supplies the body of a task. */
@@ -67,6 +77,39 @@ class StepsTest {
             return new DataSourceTransactionManager(dataSource);
         }
 
+        /** Tries a method three times, as the retry annotations do. */
+        @Bean
+        @org.springframework.context.annotation.Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor retries() {
+            MethodInterceptor retry = call -> {
+                for (int tries = 1; ; tries++) {
+                    try {
+                        return ((ProxyMethodInvocation) call).invocableClone().proceed();
+                    } catch (IOException e) {
+                        if (tries == 3) {
+                            throw e;
+                        }
+                    }
+                }
+            };
+            NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor(retry);
+            advisor.setMappedName("advised");
+            return advisor;
+        }
+
+        /** Calls a method twice, as an aspect for two tenants does. */
+        @Bean
+        @org.springframework.context.annotation.Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static Advisor tenants() {
+            MethodInterceptor twice = call -> {
+                ((ProxyMethodInvocation) call).invocableClone().proceed();
+                return call.proceed();
+            };
+            NameMatchMethodPointcutAdvisor advisor = new NameMatchMethodPointcutAdvisor(twice);
+            advisor.setMappedName("forEachTenant");
+            return advisor;
+        }
+
         @Bean
         TaskMigration numberBecomesReceipt() {
             return (task, kind, stored) -> kind == TaskMigration.Kind.CHECKPOINT && stored.containsKey("old")
@@ -80,6 +123,37 @@ class StepsTest {
         @HaTask(name = "once", delivery = Delivery.DURABLE)
         public void once() throws Exception {
             body.run(TaskContext.current());
+        }
+
+        @HaTask(
+                name = "retried",
+                delivery = Delivery.DURABLE,
+                retry = @Retry(maxAttempts = 2, delay = "1ms", multiplier = 1e7))
+        public void retried() throws Exception {
+            once();
+        }
+
+        @HaTask(name = "advised", delivery = Delivery.DURABLE)
+        public void advised() throws Exception {
+            once();
+        }
+
+        @HaTask(name = "forEachTenant", delivery = Delivery.DURABLE)
+        public void forEachTenant() throws Exception {
+            once();
+        }
+
+        @HaTask(name = "failsLater", delivery = Delivery.DURABLE)
+        @Transactional
+        public CompletableFuture<Void> failsLater() {
+            CompletableFuture<Void> result = new CompletableFuture<>();
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    result.completeExceptionally(new IOException("the mailbox is full"));
+                }
+            });
+            return result;
         }
 
         @HaTask(name = "undeclared", delivery = Delivery.DURABLE)
@@ -230,6 +304,66 @@ class StepsTest {
         operator.command("durable", "restart", "id=" + id);
         awaitEnd(id);
         assertThat(EVENTS).containsExactly("charge", "mail", "mail", "charge", "mail");
+    }
+
+    @Test
+    void aNewStepStartsTheFailuresAndTheBackoffAgain() {
+        DurableTask task = run("retried", context -> {
+            for (int item = 1; item <= Math.min(context.attempt(), 4); item++) {
+                step(context, "item " + item);
+            }
+            if (context.attempt() == 3) {
+                throw new SnoozeException(Duration.ZERO);
+            }
+            throw new IOException("the service is down");
+        });
+
+        assertThat(task.state()).isEqualTo(TaskState.FAILED);
+        assertThat(task.attempts()).isEqualTo(5);
+        assertThat(EVENTS).hasSize(4);
+    }
+
+    @Test
+    void aStepThatIsRolledBackLeavesTheFailures() {
+        DurableTask task =
+                run("retried", context -> new TransactionTemplate(transactions).executeWithoutResult(status -> {
+                    step(context, "item " + context.attempt());
+                    throw new IllegalStateException("the service is down");
+                }));
+
+        assertThat(task.attempts()).isEqualTo(2);
+    }
+
+    @Test
+    void retryAdviceSkipsTheFinishedSteps() {
+        DurableTask task = run("advised", context -> {
+            assertThat(context.step("charge", String.class, () -> did("charge", "receipt")))
+                    .isEqualTo("receipt");
+            assertThatThrownBy(() -> step(context, "charge")).hasMessageContaining("already used that name");
+            context.step("mail", () -> {
+                if (did("mail", EVENTS).size() < 4) {
+                    throw new IOException("the mailbox is full");
+                }
+            });
+        });
+
+        assertThat(task.state()).as("%s", task).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(EVENTS).containsExactly("charge", "mail", "mail", "mail");
+    }
+
+    @Test
+    void adviceThatRepeatsASuccessfulCallSkipsNoStep() {
+        assertThat(run("forEachTenant", context -> step(context, "export")).error())
+                .contains("already used that name");
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aFutureThatFailsAfterTheCommitIsReportedOnce(CapturedOutput output) {
+        assertThat(work.failsLater()).failsWithin(LONG);
+        assertThat(work.failsLater()).failsWithin(LONG);
+
+        assertThat(output.getAll()).containsOnlyOnce("failed after the method's transaction had committed");
     }
 
     @Test

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param jitter the random fraction of the pause, from 0 (inclusive) to 1 (exclusive)
  * @param retryFor the exceptions that are retried; empty means all
  * @param noRetryFor the exceptions that are never retried; takes precedence over {@code retryFor}
- * @param skipsCalls whether the values come only from {@code ha.durable.retry}, which does not apply to a direct call of a scheduled task
+ * @param isDefault whether a stored task has no retry of its own, so that the values are those of {@code ha.durable.retry} or their
+ *     defaults. They do not apply to a direct call of a scheduled task
  */
 public record RetrySettings(
         int maxAttempts,
@@ -24,7 +25,7 @@ public record RetrySettings(
         double jitter,
         List<Class<? extends Throwable>> retryFor,
         List<Class<? extends Throwable>> noRetryFor,
-        boolean skipsCalls) {
+        boolean isDefault) {
 
     public RetrySettings {
         retryFor = List.copyOf(retryFor);
@@ -45,6 +46,6 @@ public record RetrySettings(
 
     /** Returns the settings for a direct call. */
     public RetrySettings forCalls() {
-        return skipsCalls ? new RetrySettings(1, null, multiplier, null, jitter, List.of(), List.of()) : this;
+        return isDefault ? new RetrySettings(1, null, multiplier, null, jitter, List.of(), List.of()) : this;
     }
 }

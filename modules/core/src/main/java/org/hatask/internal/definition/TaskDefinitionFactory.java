@@ -663,7 +663,7 @@ public final class TaskDefinitionFactory {
                     or(configured.jitter(), declared.jitter()),
                     or(configured.retryFor(), List.of(declared.retryFor())),
                     or(configured.noRetryFor(), List.of(declared.noRetryFor())),
-                    own.equals(TaskOverride.RetryOverride.NONE) && !configured.equals(own));
+                    takesDefaultRetry() && own.equals(TaskOverride.RetryOverride.NONE));
             check("retry.max-attempts", retry.maxAttempts(), retry.maxAttempts() >= 1, "at least 1");
             check("retry.multiplier", retry.multiplier(), retry.multiplier() >= 1, "at least 1");
             check(

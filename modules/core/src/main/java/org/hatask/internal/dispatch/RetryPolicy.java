@@ -9,6 +9,7 @@ import org.hatask.SnoozeException;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
 
 /** Decides whether a failed attempt is retried, and after which pause. Immutable. */
 public final class RetryPolicy {
@@ -89,6 +90,16 @@ public final class RetryPolicy {
     /** Returns the pause after this number of failed attempts. */
     public Duration pauseAfter(int attempts) {
         return Duration.ofMillis(pauses.apply(attempts));
+    }
+
+    /**
+     * Returns the pause of a stored task. A run blocks the later runs of its schedule, so a default retry pauses for at most one period.
+     *
+     * @param period the period of the task's schedule, or null
+     */
+    public Duration pauseAfter(int attempts, @Nullable Duration period) {
+        Duration pause = pauseAfter(attempts);
+        return period != null && settings.isDefault() ? Durations.min(pause, period) : pause;
     }
 
     private static boolean matches(List<Class<? extends Throwable>> types, Outcome.Failed failed) {

@@ -206,7 +206,8 @@ public final class AdviceChain {
         protected @Nullable Object invokeJoinpoint() throws Throwable {
             Advised inner = asProxy(getThis());
             if (inner == null) {
-                return TaskContext.find().isPresent() ? super.invokeJoinpoint() : invokeOnThreadOfAdvice();
+                return guard.tries()
+                        .run(() -> TaskContext.find().isPresent() ? super.invokeJoinpoint() : invokeOnThreadOfAdvice());
             }
             return proceedIn(inner);
         }

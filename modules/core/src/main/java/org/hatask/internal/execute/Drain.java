@@ -101,6 +101,11 @@ final class Drain {
         return completion;
     }
 
+    /** Returns whether the drain interrupts the attempts that do not finish in time. */
+    boolean interrupts() {
+        return rules.interruptCause() != null;
+    }
+
     /** Returns whether the drain is serving or holding. */
     boolean isOpen() {
         return phase == DrainPhase.SERVING || phase == DrainPhase.HOLDING;

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
@@ -16,6 +17,8 @@ import org.hatask.internal.execute.RunningAttempt.StopCause;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Owns the {@link Drain}s of one executor, and decides which attempts may start while they are in progress. A drain
@@ -32,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class Drains {
+
+    private static final Logger log = LoggerFactory.getLogger(Drains.class);
 
     /**
      * The time limits of a drain.
@@ -72,7 +77,8 @@ public final class Drains {
         boolean areStoppingWithTasks();
     }
 
-    private record HandOver(long epoch, Drain drain) {}
+    /** @param stoppedEarly the names of the tasks that have stopped between steps, and would only stop again if they started here */
+    private record HandOver(long epoch, Drain drain, Set<String> stoppedEarly) {}
 
     /** @param initialAttempts the attempts that were running when the shutdown started */
     private record Shutdown(DrainPeers peers, long deadline, Set<RunningAttempt> initialAttempts) {}
@@ -85,6 +91,8 @@ public final class Drains {
     private volatile @Nullable Drain nodeDrain;
     /** See {@link #setAwaitedTasks}. */
     private volatile Set<String> awaitedTasks = Set.of();
+
+    private volatile Predicate<Attempt> isAwaitedNow = attempt -> false;
 
     private volatile boolean closed;
 
@@ -170,7 +178,7 @@ public final class Drains {
                 interruptCause,
                 limit,
                 longestHold));
-        handOvers.put(partition, new HandOver(epoch, drain));
+        handOvers.put(partition, new HandOver(epoch, drain, ConcurrentHashMap.newKeySet()));
         return activate(drain);
     }
 
@@ -236,6 +244,38 @@ public final class Drains {
      */
     public void setAwaitedTasks(Set<String> names) {
         awaitedTasks = names;
+    }
+
+    /** Sets the check for a running attempt that is {@linkplain #setAwaitedTasks awaited}. The names are set only some time after a drain has started. */
+    public void checkAwaitedWith(Predicate<Attempt> check) {
+        isAwaitedNow = check;
+    }
+
+    /**
+     * Stops an attempt that is between two steps, if a drain could later interrupt the attempt inside a step. That step would run twice.
+     * An attempt continues if an interruption would fail its task, or if another attempt cannot finish without it.
+     */
+    void stopEarlyIfDraining(RunningAttempt runningAttempt) {
+        Attempt attempt = runningAttempt.details();
+        HandOver handOver = runningAttempt.isForMaster() ? handOvers.get(attempt.partition()) : null;
+        boolean handsOver = handOver != null
+                && handOver.epoch() == attempt.epoch()
+                && handOver.drain().interrupts();
+        if ((shutdown == null && !handsOver)
+                || runningAttempt.isCancelled()
+                || attempt.task().onNodeLoss() == NodeLoss.FAIL
+                || awaitedTasks.contains(attempt.task().name())
+                || isAwaitedNow.test(attempt)) {
+            return;
+        }
+        if (handOver != null) {
+            handOver.stoppedEarly().add(attempt.task().name());
+        }
+        log.info(
+                "Task {} stops before its next step, because this node {}. A new attempt continues with that step",
+                attempt,
+                shutdown != null ? "is shutting down" : "hands over its mastership");
+        runningAttempt.stopEarly(shutdown != null ? StopCause.SHUTDOWN : StopCause.MASTERSHIP_LOST);
     }
 
     void advance(long now) {
@@ -307,7 +347,10 @@ public final class Drains {
         boolean hasSuccessor =
                 currentShutdown == null || currentShutdown.peers().hasSuccessor();
         return isAwaited(attempt.task(), drain)
-                || (Drain.isRestartable(attempt.task()) && hasSuccessor && drain.isServing());
+                || (Drain.isRestartable(attempt.task())
+                        && hasSuccessor
+                        && drain.isServing()
+                        && !handOver.stoppedEarly().contains(attempt.task().name()));
     }
 
     /**

@@ -65,9 +65,18 @@ public interface Journal {
     /** Reports that the transaction advice of the task is about to call the method. */
     default void onTransactionalMethod() {}
 
-    /** Implements {@link org.hatask.TaskContext#step(String, Class, TaskStep)}. The type is not primitive. */
+    /**
+     * Implements {@link org.hatask.TaskContext#step(String, Class, TaskStep)}. The type is not primitive.
+     *
+     * @param betweenSteps runs just before a new step, if stopping the attempt at this moment would repeat no other step
+     */
     @Nullable
-    Object step(String name, Class<?> type, TaskStep<?> step) throws Exception;
+    Object step(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) throws Exception;
+
+    /** Returns an action that frees the names of the steps that return from now on, so that another try can skip those steps. */
+    default Runnable markSteps() {
+        return () -> {};
+    }
 
     /** Implements {@link org.hatask.TaskContext#progress}. */
     void progress(String text);

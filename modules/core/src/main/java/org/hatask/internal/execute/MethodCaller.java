@@ -1,9 +1,11 @@
 package org.hatask.internal.execute;
 
 import java.lang.reflect.UndeclaredThrowableException;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,6 +44,9 @@ final class MethodCaller {
     private final CallerContext callerContext;
     private final ThreadState threadState;
     private final OutcomeListener listener;
+
+    /** The names of the tasks that {@link #warnIfCommitted} has reported. */
+    private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
 
     /**
      * Cancels futures, whose callbacks may block, and finishes asynchronous parents of batches. Never closed, because attempts are still stopped after the executor
@@ -239,11 +244,24 @@ final class MethodCaller {
                 StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopReasonAtFinish(error != null);
                 Throwable cause =
                         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+                if (cause != null) {
+                    warnIfCommitted(runningAttempt);
+                }
                 finish(runningAttempt, startNanos, new MethodResult(returned.observed(), value, cause, stop));
             } catch (RuntimeException | Error e) {
                 runningAttempt.recordEngineError(e);
             }
         }));
+    }
+
+    private void warnIfCommitted(RunningAttempt failed) {
+        if (failed.hasCommittedBeforeResult() && warnedTasks.add(failed.task())) {
+            log.warn(
+                    "The future of task {} failed after the method's transaction had committed. The changes stay, and each"
+                            + " retry makes them again. Wait for the result inside the @Transactional method, or make the"
+                            + " changes idempotent. This warning appears once for each task",
+                    failed.details());
+        }
     }
 
     /** Cancels the future. This may block, because it runs the application's callbacks on the future. */

@@ -65,7 +65,7 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
             guard.requireNotStopped();
         }
         try {
-            return invocation.proceed();
+            return guard.tries().run(invocation::proceed);
         } catch (Exception e) {
             // Ends the pause before the next try. Inner advice has already rolled back, without the flag.
             attempt.restoreInterrupt();

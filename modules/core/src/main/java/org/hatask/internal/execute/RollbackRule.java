@@ -9,6 +9,7 @@ import org.springframework.transaction.interceptor.RuleBasedTransactionAttribute
 import org.springframework.transaction.interceptor.TransactionAspectSupport;
 import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.transaction.interceptor.TransactionAttributeSource;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Rolls back a failed attempt after every exception that {@code noRollbackFor} does not name. Spring commits after a checked exception,
@@ -17,6 +18,11 @@ import org.springframework.transaction.interceptor.TransactionAttributeSource;
 final class RollbackRule {
 
     private RollbackRule() {}
+
+    static boolean isInWritingTransaction() {
+        return TransactionSynchronizationManager.isActualTransactionActive()
+                && !TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+    }
 
     /** Marks the transaction that the advice has started for the invocation. Must be called directly inside that advice. */
     static void apply(Object advice, MethodInvocation invocation, Throwable failure) {

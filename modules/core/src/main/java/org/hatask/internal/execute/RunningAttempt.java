@@ -55,6 +55,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private @Nullable StopCause stopCause;
     private long stoppedNanos;
     private boolean interruptSent;
+    private volatile boolean stoppedEarly;
+    private volatile Runnable betweenSteps = () -> {};
+    private volatile boolean committedBeforeResult;
     private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
@@ -289,6 +292,26 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         }
     }
 
+    /** Sets the action that may {@linkplain #stopEarly stop} the attempt before a new step. */
+    void onBetweenSteps(Runnable action) {
+        betweenSteps = action;
+    }
+
+    /** Stops the attempt between two steps. A drain keeps waiting for the method, because its time is not over. */
+    void stopEarly(StopCause reason) {
+        stoppedEarly = true;
+        stop(reason);
+    }
+
+    /** Records that the method's transaction commits although its future is not complete. */
+    void markCommittedBeforeResult() {
+        committedBeforeResult = true;
+    }
+
+    boolean hasCommittedBeforeResult() {
+        return committedBeforeResult;
+    }
+
     /** Sets the interrupt flag again if the attempt was stopped and the current thread runs its method. */
     synchronized void restoreInterrupt() {
         if (stopCause != null && thread == Thread.currentThread()) {
@@ -312,7 +335,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Returns whether the attempt was stopped at least {@code grace} ago, so that further waiting is pointless. */
     synchronized boolean ignoresStop(Duration grace) {
-        return stopCause != null && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
+        return stopCause != null && !stoppedEarly && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
     }
 
     synchronized @Nullable StopCause stopReason() {
@@ -415,7 +438,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         };
         Class<?> boxed = ClassUtils.resolvePrimitiveIfNecessary(type);
         // The default method lets checked exceptions pass.
-        return TaskContext.super.step(name, type, () -> (T) journal.step(name, boxed, unlessStopped));
+        return TaskContext.super.step(name, type, () -> (T) journal.step(name, boxed, unlessStopped, betweenSteps));
     }
 
     private void requireNotStopped(String step) {

@@ -20,11 +20,17 @@ final class StopGuard {
     }
 
     private final RunningAttempt attempt;
+    private final Tries tries;
     private final AtomicBoolean refused = new AtomicBoolean();
     private volatile boolean failedAfterStop;
 
     StopGuard(RunningAttempt attempt) {
         this.attempt = attempt;
+        this.tries = new Tries(attempt.journal());
+    }
+
+    Tries tries() {
+        return tries;
     }
 
     RunningAttempt attempt() {

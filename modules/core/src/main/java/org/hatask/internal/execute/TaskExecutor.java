@@ -325,6 +325,7 @@ public final class TaskExecutor implements AutoCloseable {
     private RunningAttempt register(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
         long now = nanoTime.getAsLong();
         RunningAttempt runningAttempt = new RunningAttempt(attempt, arguments, mastership, nanoTime, journal, now);
+        runningAttempt.onBetweenSteps(() -> drains.stopEarlyIfDraining(runningAttempt));
         runningAttempts.add(runningAttempt);
         Outcome.Refused refused = admit(runningAttempt, runningAttempt.isDurable(), now);
         if (refused != null) {

@@ -33,8 +33,11 @@ final class TransactionalCall {
         if (journal != null) {
             journal.onTransactionalMethod();
         }
-        if (journal == null || task.isReactive() || task.isSuspending()) {
+        if (task.isReactive() || task.isSuspending()) {
             return invocation.proceed();
+        }
+        if (journal == null) {
+            return markIfUnfinished(attempt, invocation.proceed());
         }
         boolean guarded = journal.guardTransaction();
         if (guarded && journal.committedSuccess() != null) {
@@ -53,7 +56,7 @@ final class TransactionalCall {
         Object result = returned;
         if (task.async() && returned instanceof Future<?> future) {
             if (!future.isDone() || future.isCancelled()) {
-                return returned;
+                return markIfUnfinished(attempt, returned);
             }
             try {
                 result = future.get();
@@ -68,6 +71,13 @@ final class TransactionalCall {
                 children.seal();
             }
             journal.succeedWithTransaction(new Outcome.Succeeded(result), () -> requireNotStopped(attempt));
+        }
+        return returned;
+    }
+
+    private static @Nullable Object markIfUnfinished(RunningAttempt attempt, @Nullable Object returned) {
+        if (returned instanceof Future<?> future && !future.isDone() && RollbackRule.isInWritingTransaction()) {
+            attempt.markCommittedBeforeResult();
         }
         return returned;
     }

@@ -155,6 +155,15 @@ class DrainsTest {
         }
     }
 
+    private boolean stopsBetweenSteps(String task) {
+        RunningAttempt attempt = running.keySet().stream()
+                .filter(each -> running.get(each).task().equals(task))
+                .findFirst()
+                .orElseThrow();
+        drains.stopEarlyIfDraining(attempt);
+        return attempt.isCancelled();
+    }
+
     /** Returns how long the hand-over took. */
     private long handOver() {
         return await(drains.handOver(Partition.CLUSTER, 7, LIMITS));
@@ -402,5 +411,38 @@ class DrainsTest {
         assertThat(done).isCompletedWithValue(false);
         assertThat(start("slow", 100, 0)).isTrue();
         assertThat(interrupted).isEmpty();
+    }
+
+    @Test
+    void aTaskThatHasStoppedBetweenStepsDoesNotStartAgainDuringTheHandOver() {
+        start("slow", 5000, 0);
+        start("stored", ENDLESS, 0);
+        start("once", 5000, 0);
+        assertThat(stopsBetweenSteps("stored")).isFalse();
+
+        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(stopsBetweenSteps("once")).isFalse();
+        assertThat(stopsBetweenSteps("stored")).isTrue();
+        assertThat(start("stored", 100, 0)).isFalse();
+        assertThat(start("quick", 100, 0)).isTrue();
+    }
+
+    @Test
+    void aHandOverWaitsForTheCleanUpOfATaskThatHasStoppedBetweenSteps() {
+        ignoresInterrupts = true;
+        start("stored", 5000, 0);
+        CompletableFuture<Boolean> done = drains.handOver(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(stopsBetweenSteps("stored")).isTrue();
+        assertThat(await(done)).isGreaterThanOrEqualTo(5000);
+    }
+
+    @Test
+    void aRebalancingStopsNoTaskBetweenSteps() {
+        start("stored", ENDLESS, 0);
+        drains.rebalance(Partition.CLUSTER, 7, LIMITS);
+
+        assertThat(stopsBetweenSteps("stored")).isFalse();
     }
 }

@@ -136,6 +136,7 @@ final class DurableRuntime {
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         awaited = new AwaitedTasks(store, dependencies);
+        dependencies.executor().drains().checkAwaitedWith(awaited::isNeededHere);
         Successors successors = new Successors(reservedStore);
         worker = new TaskWorker(
                 reservedWriter,
@@ -144,13 +145,14 @@ final class DurableRuntime {
                 dependencies,
                 limits,
                 awaited::isWaiting,
-                task -> {
+                claimed -> {
+                    TaskRecord task = claimed.record();
                     if (successors.isReplaced(task)) {
                         return record -> Transitions.skipRun(record, store.now());
                     }
                     successors.cancelPredecessor(task);
                     return Optional.ofNullable(hasBatch.test(task) ? batches.replacementStep(task) : null)
-                            .orElseGet(() -> schedules.replacementStep(task));
+                            .orElseGet(() -> schedules.replacementStep(task, claimed::setSchedulePeriod));
                 },
                 batches::readResult,
                 System::nanoTime,

@@ -85,7 +85,7 @@ public final class ActivityRecorder {
         TaskAttempt last = after.lastAttempt();
         if (FailureHandlers.isNewFailure(before, after)) {
             count(after.task(), new Figures(0, 1, 0, 0));
-        } else if (after.failures() > before.failures()) {
+        } else if (after.hasFailedAttemptOf(before)) {
             count(after.task(), new Figures(0, 0, 1, 0));
         } else if (before.state() == TaskState.RUNNING
                 && last != null

@@ -110,7 +110,7 @@ public final class TaskWorker {
     private int roundsToSkip;
 
     /**
-     * @param replacementStep called with the RUNNING record before the task's method; returns the change to write instead of calling
+     * @param replacementStep called before the task's method; returns the change to write instead of calling
      *     the method, or null
      * @param onWritten receives the record after the final change of a claim, on a writer's thread
      */
@@ -121,7 +121,7 @@ public final class TaskWorker {
             DurableDependencies dependencies,
             ClusterLimits limits,
             Predicate<String> awaitsResult,
-            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
+            Function<ClaimedTask, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             BiFunction<TaskDefinition, String, BatchResult> batchResults,
             LongSupplier nanoTime,
             Consumer<TaskRecord> onWritten) {

@@ -2,10 +2,10 @@ package org.hatask.internal.durable.model;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import shaded.hatask.jackson.core.JsonFactory;
@@ -15,15 +15,21 @@ import shaded.hatask.jackson.core.StreamReadConstraints;
 
 /**
  * Holds everything from which a later attempt of a task continues: the saved value, the finished steps, and the children that they cover.
- * The value and the results stay serialized. The thread that has parsed an instance owns it.
+ * The value and the results stay serialized. Immutable.
  *
  * <p>Without steps, the stored text is the value itself. With steps, it is
- * <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"gaps":[[0,2]]}</code>.
+ * <code>{"steps":{"charge":[…],"mail":[]},"value":[…],"gaps":[[0,2]],"resets":[1,3]}</code>.
+ *
+ * <p>A new step <em>resets</em> the failures of its task. The checkpoint holds the number of resets and the attempt of the last one, so
+ * that a reset commits together with its step.
  */
 public final class Checkpoint {
 
     /** Replaces a result that cannot be stored, so that a retry does not repeat the step. The codec never writes two values. */
     public static final String LOST_RESULT = "[null,\"lost\"]";
+
+    /** Ends a task that names a new step in each attempt and never succeeds. */
+    private static final int MAX_RESETS = 100;
 
     private static final String START = "{\"steps\":{";
 
@@ -60,9 +66,24 @@ public final class Checkpoint {
     private @Nullable String value;
 
     private int children;
+    private int resets;
+    private int attemptOfLastReset;
+
+    /** The members of the JSON object of {@link #steps}, so that a new step does not serialize all earlier ones again. */
+    private final StringBuilder stepsJson = new StringBuilder();
 
     /** Creates the checkpoint of a task that has saved nothing. */
     public Checkpoint() {}
+
+    private Checkpoint(Checkpoint other) {
+        steps.putAll(other.steps);
+        stepsJson.append(other.stepsJson);
+        gaps.addAll(other.gaps);
+        value = other.value;
+        children = other.children;
+        resets = other.resets;
+        attemptOfLastReset = other.attemptOfLastReset;
+    }
 
     /**
      * Parses a stored checkpoint.
@@ -92,7 +113,7 @@ public final class Checkpoint {
                 switch (String.valueOf(json.currentName())) {
                     case "steps" -> {
                         while (!json.nextValue().isStructEnd()) {
-                            steps.put(json.currentName(), skipArray(json, text));
+                            addStep(json.currentName(), skipArray(json, text));
                         }
                     }
                     case "value" -> value = skipArray(json, text);
@@ -101,6 +122,11 @@ public final class Checkpoint {
                             gaps.add(new Range(json.nextIntValue(0), json.nextIntValue(0)));
                             json.nextToken();
                         }
+                    }
+                    case "resets" -> {
+                        resets = json.nextIntValue(0);
+                        attemptOfLastReset = json.nextIntValue(0);
+                        json.nextToken();
                     }
                     default -> json.skipChildren();
                 }
@@ -118,17 +144,36 @@ public final class Checkpoint {
                 start, (int) json.skipChildren().currentTokenLocation().getCharOffset() + 1);
     }
 
-    /** Applies the changes in their order, and returns this checkpoint. */
-    public Checkpoint apply(List<Change> changes) {
-        for (Change change : changes) {
-            if (change.step() == null) {
-                value = change.json();
-            } else {
-                steps.put(change.step(), change.json());
-            }
-            cover(change.children());
+    /** Returns this checkpoint with the changes that the running attempt of the task has made, in their order. */
+    public Checkpoint with(List<Change> changes, TaskRecord task) {
+        if (changes.isEmpty()) {
+            return this;
         }
-        return this;
+        Checkpoint next = new Checkpoint(this);
+        changes.forEach(change -> next.apply(change, task));
+        return next;
+    }
+
+    private void apply(Change change, TaskRecord task) {
+        if (change.step() == null) {
+            value = change.json();
+        } else {
+            addStep(change.step(), change.json());
+            if (task.failures() > 0 && task.attempt() != attemptOfLastReset && resets < MAX_RESETS) {
+                resets++;
+                attemptOfLastReset = task.attempt();
+            }
+        }
+        cover(change.children());
+    }
+
+    private void addStep(String name, String result) {
+        stepsJson
+                .append(steps.isEmpty() ? "" : ",")
+                .append(TaskJson.toJson(name))
+                .append(':')
+                .append(result);
+        steps.put(name, result);
     }
 
     private void cover(Range range) {
@@ -158,7 +203,12 @@ public final class Checkpoint {
 
     /** Returns the serialized results by the name of the step, in the order in which the steps were stored. */
     public Map<String, String> steps() {
-        return steps;
+        return Collections.unmodifiableMap(steps);
+    }
+
+    /** Returns the number of the last attempt whose step has reset the failures, or 0. */
+    public int attemptOfLastReset() {
+        return attemptOfLastReset;
     }
 
     /** Returns the index after the last covered child. */
@@ -174,12 +224,11 @@ public final class Checkpoint {
         if (steps.isEmpty() && value != null) {
             return value;
         }
-        StringJoiner results = new StringJoiner(",", START, "}");
-        steps.forEach((name, result) -> results.add(TaskJson.toJson(name) + ":" + result));
         String ranges = gaps.stream()
                 .map(gap -> "[" + gap.from() + "," + gap.to() + "]")
                 .collect(Collectors.joining(","));
-        return results + (value == null ? "" : ",\"value\":" + value)
-                + (gaps.isEmpty() ? "" : ",\"gaps\":[" + ranges + "]") + "}";
+        return START + stepsJson + "}" + (value == null ? "" : ",\"value\":" + value)
+                + (gaps.isEmpty() ? "" : ",\"gaps\":[" + ranges + "]")
+                + (resets == 0 ? "" : ",\"resets\":[" + resets + "," + attemptOfLastReset + "]") + "}";
     }
 }

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxAttempts how many attempts may fail or time out
  * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
  * @param failures how many attempts have failed or timed out after those earlier attempts
+ *     and after the last {@linkplain Transitions#resetFailures reset} by a step
  * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
  * @param claimNo the number of the last claim, or 0 before the first. Each claim raises the number
  * @param lease the worker that has claimed the task; null unless the task is RUNNING
@@ -261,6 +262,15 @@ public record TaskRecord(
                 && (isWaiting() || state == TaskState.RUNNING)
                 && arguments.equals(claimed.arguments)
                 && context.equals(claimed.context);
+    }
+
+    /** Returns whether the attempt that was running in the earlier record has failed or timed out in this record. */
+    public boolean hasFailedAttemptOf(TaskRecord earlier) {
+        TaskAttempt last = lastAttempt();
+        return earlier.state == TaskState.RUNNING
+                && last != null
+                && last.number() == earlier.attempt()
+                && (last.end() == TaskAttempt.End.FAILED || last.end() == TaskAttempt.End.TIMED_OUT);
     }
 
     /** Returns the attempts without the running one. */

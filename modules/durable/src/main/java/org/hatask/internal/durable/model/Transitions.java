@@ -180,6 +180,19 @@ public final class Transitions {
         });
     }
 
+    /**
+     * Starts the count of failures again, because an attempt has committed a new step. The worker calls this before it ends an attempt.
+     * The reset takes effect once: at the end of the step's attempt or, if that attempt was lost, of the next attempt that is not lost.
+     *
+     * @param attemptOfStep see {@link Checkpoint#attemptOfLastReset}
+     */
+    public static TaskRecord resetFailures(TaskRecord task, int attemptOfStep) {
+        boolean isPending = attemptOfStep > task.attemptsBefore()
+                && task.endedAttempts().stream()
+                        .allMatch(attempt -> attempt.number() < attemptOfStep || attempt.end() == TaskAttempt.End.LOST);
+        return isPending ? task.edit(draft -> draft.failures = 0) : task;
+    }
+
     /** Delays the attempt that follows an interrupted or lost attempt. Changes nothing if no such attempt follows. */
     public static TaskRecord delayRerunUntil(TaskRecord task, Instant earliest) {
         return task.state() == TaskState.PENDING ? withDueTime(task, earliest) : task;

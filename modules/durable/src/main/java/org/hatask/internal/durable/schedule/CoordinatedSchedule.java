@@ -175,7 +175,8 @@ record CoordinatedSchedule(
             TaskDefinition definition, int allowedFailures, String error, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
         int failures = open.failures() + 1;
-        Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures)));
+        Duration period = Objects.requireNonNull(timetable).period().orElse(null);
+        Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures), period));
         return failures < allowedFailures
                 ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), failures, open.nodeDeaths(), retryAt))
                 : finish(definition, error, now);

@@ -415,7 +415,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
         }
 
         @Override
-        public Object step(String name, Class<?> type, TaskStep<?> step) {
+        public Object step(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) {
             throw new IllegalStateException("Step '" + name
                     + "' is not run, because this node has no task store. Set ha.task-store.type=jdbc.");
         }

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
@@ -123,8 +124,10 @@ public final class ScheduleRuntime {
     }
 
     /** Returns the change to store instead of calling the method of a claimed task; null if the method is to be called. */
-    public @Nullable UnaryOperator<TaskRecord> replacementStep(TaskRecord task) {
+    public @Nullable UnaryOperator<TaskRecord> replacementStep(TaskRecord task, Consumer<Duration> onPeriod) {
         ScheduledRun run = task.schedule();
-        return run == null ? null : scheduler.replacementStep(new Schedule.Key(task.task(), run.scheduleId()), task);
+        return run == null
+                ? null
+                : scheduler.replacementStep(new Schedule.Key(task.task(), run.scheduleId()), task, onPeriod);
     }
 }

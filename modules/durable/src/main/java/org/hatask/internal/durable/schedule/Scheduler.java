@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -216,11 +217,12 @@ final class Scheduler {
 
     /** Returns the change to store instead of calling the method of a claimed run; null if the run may start. */
     @Nullable
-    UnaryOperator<TaskRecord> replacementStep(Schedule.Key key, TaskRecord run) {
+    UnaryOperator<TaskRecord> replacementStep(Schedule.Key key, TaskRecord run, Consumer<Duration> onPeriod) {
         Schedule schedule = store.resolve(key).orElse(null);
         if (schedule == null) {
             return null;
         }
+        schedule.timetable().period().ifPresent(onPeriod);
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
         if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.hatask.Misfire;
 import org.hatask.Timing;
 import org.hatask.internal.definition.CronTimes;
@@ -122,6 +123,12 @@ public record Timetable(
                 new FormerTimings(former.timings(), nextTime(former.timings(), next, coveredUntil, finishedAt), until);
         Instant first = nextTime(timings, until, StoredTimes.later(coveredUntil, until), finishedAt);
         return new Timetable(timings, zone, remaining.hasTimesLeft() ? remaining.next() : first, remaining);
+    }
+
+    /** Returns the time from {@code next} to the following scheduled time, as if a run took no time; empty if no time follows. */
+    Optional<Duration> period() {
+        Instant following = nextTime(timings, next, next, next);
+        return following.isAfter(next) ? Optional.of(Duration.between(next, following)) : Optional.empty();
     }
 
     /** Counts the scheduled times that have passed, including {@code next}. */

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
-import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.Transaction;
 import org.hatask.internal.execute.Outcome;
@@ -40,7 +40,7 @@ final class AttemptCommit {
     private final Deque<Saved> checkpoints = new ArrayDeque<>();
     private Supplier<@Nullable Success> successAtCommit = () -> null;
     private @Nullable Success success;
-    private @Nullable Entry checkpoint;
+    private @Nullable Checkpoint checkpoint;
     private long checkpointNo;
     private State state = State.OPEN;
 
@@ -86,7 +86,7 @@ final class AttemptCommit {
 
     /** Returns the checkpoint that was passed to {@link #write}. */
     @Nullable
-    Entry checkpoint() {
+    Checkpoint checkpoint() {
         return checkpoint;
     }
 
@@ -105,7 +105,7 @@ final class AttemptCommit {
      *
      * @param merge applies changes to the committed checkpoint; called at most once
      */
-    void write(Function<List<Change>, Entry> merge) {
+    void write(Function<List<Change>, Checkpoint> merge) {
         if (state != State.OPEN || !transaction.reachesStore()) {
             return;
         }
@@ -122,7 +122,7 @@ final class AttemptCommit {
                     null);
         }
         if (checkpoint != null) {
-            checkpointNo = transaction.saveCheckpoint(checkpoint);
+            checkpointNo = transaction.saveCheckpoint(checkpoint.toEntry(claimed.record()));
             if (checkpointNo <= claimed.checkpointNo()) {
                 throw new TaskStoreException(
                         "The transaction of task " + claimed

@@ -15,6 +15,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -77,8 +78,11 @@ public final class AttemptJournal implements Journal {
     /** Held from reading the committed checkpoint until its replacement has committed or failed. Taken before the lock of the row. */
     private final ReentrantLock replacing = new ReentrantLock();
 
-    /** Supplies the committed checkpoint, and reads it only if this attempt has not written it. */
-    private volatile Supplier<Optional<Entry>> stored;
+    /** Supplies the committed checkpoint, and reads and parses it only once. */
+    private volatile Supplier<Checkpoint> stored;
+
+    /** Copied from the committed checkpoint, because the thread that ends the attempt must not wait for the store. */
+    private final AtomicInteger attemptOfLastReset = new AtomicInteger();
 
     private volatile AttemptCommit.@Nullable Success success;
     private volatile @Nullable RuntimeException writeFailure;
@@ -94,7 +98,7 @@ public final class AttemptJournal implements Journal {
         this.failuresAfterCommit = failuresAfterCommit;
         this.rules = rules;
         this.store = tasks.journal();
-        this.stored = SingletonSupplier.of(() -> store.checkpoint(claimed.record()));
+        this.stored = SingletonSupplier.of(this::readCheckpoint);
         this.claimed = claimed;
         this.writer = writer;
         this.steps = new AttemptSteps(claimed, this, tasks, codec);
@@ -121,6 +125,11 @@ public final class AttemptJournal implements Journal {
     TaskRecord withTraceId(TaskRecord record) {
         String id = traceId;
         return id == null ? record : record.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(id)));
+    }
+
+    /** Returns the running record without the failures that a committed step has reset. */
+    TaskRecord withResetFailures(TaskRecord record) {
+        return Transitions.resetFailures(record, attemptOfLastReset.get());
     }
 
     @Override
@@ -208,7 +217,7 @@ public final class AttemptJournal implements Journal {
 
     private void onCompletion(AttemptCommit commit, boolean committed) {
         boolean written = commit.end();
-        Entry checkpoint = commit.checkpoint();
+        Checkpoint checkpoint = commit.checkpoint();
         List<Change> changes = commit.changes();
         if (committed && commit.success() != null) {
             success = commit.success();
@@ -221,7 +230,7 @@ public final class AttemptJournal implements Journal {
             // The database may have committed although the commit threw.
             stored = SingletonSupplier.of(() -> {
                 store.awaitCommit(claimed.record());
-                return store.checkpoint(claimed.record());
+                return readCheckpoint();
             });
         }
     }
@@ -257,20 +266,22 @@ public final class AttemptJournal implements Journal {
                 .filter(each -> each.thread() == Thread.currentThread())
                 .map(Deferred::change)
                 .toList();
-        return committedCheckpoint().apply(waiting).apply(joined);
+        return committedCheckpoint().with(waiting, record()).with(joined, record());
     }
 
     private Checkpoint committedCheckpoint() {
-        return TaskStoreOutage.outlast(stored, () -> false).map(Checkpoint::new).orElseGet(Checkpoint::new);
+        return TaskStoreOutage.outlast(stored, () -> false);
+    }
+
+    private Checkpoint readCheckpoint() {
+        Checkpoint checkpoint = store.checkpoint(record()).map(Checkpoint::new).orElseGet(Checkpoint::new);
+        attemptOfLastReset.accumulateAndGet(checkpoint.attemptOfLastReset(), Math::max);
+        return checkpoint;
     }
 
     @Override
     public int checkpointChildren() {
-        return claimed.record().attempt() == 1
-                ? 0
-                : TaskStoreOutage.outlast(stored, () -> false)
-                        .map(Entry::children)
-                        .orElse(0);
+        return claimed.record().attempt() == 1 ? 0 : committedCheckpoint().children();
     }
 
     @Override
@@ -285,8 +296,25 @@ public final class AttemptJournal implements Journal {
     }
 
     @Override
-    public @Nullable Object step(String name, Class<?> type, TaskStep<?> step) throws Exception {
-        return steps.run(name, type, step);
+    public @Nullable Object step(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) throws Exception {
+        return steps.run(name, type, step, betweenSteps);
+    }
+
+    @Override
+    public Runnable markSteps() {
+        return steps.mark();
+    }
+
+    /** Runs the action once, when the changes that the calling thread has {@linkplain #save saved} are stored or rolled back. */
+    void afterTransaction(Runnable action) {
+        JournalStore.TaskTransaction joined = store.currentTransaction();
+        if (joined != null) {
+            joined.onCompletion(committed -> action.run());
+        } else if (Transaction.isWriting()) {
+            Transaction.onCompletion(completion -> action.run());
+        } else {
+            action.run();
+        }
     }
 
     /** Runs the action, possibly twice, if a transaction that would store a change of the calling thread does not commit. */
@@ -346,7 +374,7 @@ public final class AttemptJournal implements Journal {
 
     void requireRoomFor(Change change) {
         String text = latestCheckpoint()
-                .apply(List.of(change))
+                .with(List.of(change), record())
                 .toEntry(claimed.record())
                 .text();
         if (!store.fits(text)) {
@@ -384,10 +412,10 @@ public final class AttemptJournal implements Journal {
     }
 
     /** Returns the next checkpoint. Unless this method throws, the caller must release {@link #replacing}. */
-    private Entry lockAndMerge(List<Change> changes) {
+    private Checkpoint lockAndMerge(List<Change> changes) {
         replacing.lock();
         try {
-            return committedCheckpoint().apply(changes).toEntry(claimed.record());
+            return committedCheckpoint().with(changes, record());
         } catch (RuntimeException | Error e) {
             replacing.unlock();
             throw e;
@@ -395,9 +423,9 @@ public final class AttemptJournal implements Journal {
     }
 
     private void storeNow(List<Change> changes) {
-        Entry checkpoint = lockAndMerge(changes);
+        Checkpoint checkpoint = lockAndMerge(changes);
         try {
-            writeNow(checkpoint);
+            writeNow(checkpoint.toEntry(record()));
             onStored(checkpoint, changes);
         } finally {
             replacing.unlock();
@@ -428,8 +456,9 @@ public final class AttemptJournal implements Journal {
         }
     }
 
-    private void onStored(Entry checkpoint, List<Change> changes) {
-        stored = () -> Optional.of(checkpoint);
+    private void onStored(Checkpoint checkpoint, List<Change> changes) {
+        stored = () -> checkpoint;
+        attemptOfLastReset.accumulateAndGet(checkpoint.attemptOfLastReset(), Math::max);
         if (changes.stream().anyMatch(Change::savesValue)) {
             commits.values().forEach(AttemptCommit::onOtherValue);
         }

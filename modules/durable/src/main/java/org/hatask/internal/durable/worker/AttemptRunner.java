@@ -60,7 +60,7 @@ public final class AttemptRunner {
     private final TaskExecutor executor;
     private final TaskCodec codec;
     private final TaskRegistry registry;
-    private final Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep;
+    private final Function<ClaimedTask, @Nullable UnaryOperator<TaskRecord>> replacementStep;
     private final BiFunction<TaskDefinition, String, BatchResult> batchResults;
     private final Duration pollInterval;
     private final LongSupplier nanoTime;
@@ -103,7 +103,7 @@ public final class AttemptRunner {
             WorkerLease lease,
             ClaimedTasks claimedTasks,
             DurableDependencies dependencies,
-            Function<TaskRecord, @Nullable UnaryOperator<TaskRecord>> replacementStep,
+            Function<ClaimedTask, @Nullable UnaryOperator<TaskRecord>> replacementStep,
             BiFunction<TaskDefinition, String, BatchResult> batchResults,
             Duration pollInterval,
             LongSupplier nanoTime,
@@ -187,7 +187,7 @@ public final class AttemptRunner {
         TaskRecord record = claimed.record();
         UnaryOperator<TaskRecord> replacement;
         try {
-            replacement = replacementStep.apply(record);
+            replacement = replacementStep.apply(claimed);
         } catch (RuntimeException e) {
             log.warn(
                     "Task {} could not be started and returns to the task store to run later: {}",
@@ -254,7 +254,8 @@ public final class AttemptRunner {
                 return;
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> step = finalStep(claimed, journal.withRealCause(result), error);
+            UnaryOperator<TaskRecord> end = finalStep(claimed, journal.withRealCause(result), error);
+            UnaryOperator<TaskRecord> step = running -> end.apply(journal.withResetFailures(running));
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,

@@ -3,8 +3,10 @@ package org.hatask.internal.durable.worker;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.Checkpoint;
@@ -12,6 +14,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.TaskCodec;
 import org.jspecify.annotations.Nullable;
 
@@ -21,14 +24,23 @@ final class AttemptSteps {
     private static final int MAX_NAME_LENGTH = 200;
 
     private static final String NO_RESULT = "[]";
+    private static final long RUNNING = 0;
 
     private final ClaimedTask claimed;
     private final AttemptJournal journal;
     private final TaskStore store;
     private final TaskCodec codec;
 
-    /** The steps that are running or have returned in this attempt, except those that the task may repeat. */
-    private final Set<String> usedNames = ConcurrentHashMap.newKeySet();
+    /**
+     * The steps that are running or have returned in this attempt, except those that the task may repeat. The value is {@link #RUNNING},
+     * or the number that {@link #returns} had after the step.
+     */
+    private final Map<String, Long> usedNames = new ConcurrentHashMap<>();
+
+    private final AtomicLong returns = new AtomicLong();
+
+    /** Counts the steps that are running or wait for the end of their transaction. Guarded by this object's monitor. */
+    private int openSteps;
 
     /** The name of the thread's innermost running step, and the names of the steps that have returned inside that step. */
     private final ThreadLocal<@Nullable List<String>> running = new ThreadLocal<>();
@@ -46,11 +58,17 @@ final class AttemptSteps {
         transactionalMethod = true;
     }
 
-    /** Implements {@link org.hatask.TaskContext#step(String, Class, TaskStep)}. */
+    /** Implements {@link Journal#markSteps}. */
+    Runnable mark() {
+        long mark = returns.get();
+        return () -> usedNames.values().removeIf(number -> number > mark);
+    }
+
+    /** Implements {@link Journal#step}. */
     @Nullable
-    Object run(String name, Class<?> type, TaskStep<?> step) throws Exception {
+    Object run(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) throws Exception {
         requireAllowed(name, type);
-        if (!usedNames.add(name)) {
+        if (usedNames.putIfAbsent(name, RUNNING) != null) {
             throw new IllegalStateException(describe(name) + " is not run, because this attempt has already used that"
                     + " name. Give each step its own name; in a loop, add the id of the item.");
         }
@@ -62,7 +80,8 @@ final class AttemptSteps {
         try {
             claimed.markRecordsState();
             String stored = journal.latestCheckpoint().steps().get(name);
-            Object result = stored == null ? execute(name, type, step) : read(name, type, stored);
+            Object result = stored == null ? execute(name, type, step, betweenSteps) : read(name, type, stored);
+            usedNames.put(name, returns.incrementAndGet());
             journal.onRollback(allowRepeat);
             if (outer != null) {
                 outer.addAll(names);
@@ -93,12 +112,34 @@ final class AttemptSteps {
         }
     }
 
-    private @Nullable Object execute(String name, Class<?> type, TaskStep<?> step) throws Exception {
+    private @Nullable Object execute(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps)
+            throws Exception {
         int firstChild = journal.flushChildren();
         // The step starts only if there is room to record that it has run.
         journal.requireRoomFor(
                 new Checkpoint.Change(name, Checkpoint.LOST_RESULT, new Checkpoint.Range(firstChild, firstChild)));
         requireClaim(name);
+        open(betweenSteps);
+        try {
+            return callAndSave(name, type, step, firstChild);
+        } finally {
+            journal.afterTransaction(this::close);
+        }
+    }
+
+    private synchronized void open(Runnable betweenSteps) {
+        if (openSteps == 0) {
+            betweenSteps.run();
+        }
+        openSteps++;
+    }
+
+    private synchronized void close() {
+        openSteps--;
+    }
+
+    private @Nullable Object callAndSave(String name, Class<?> type, TaskStep<?> step, int firstChild)
+            throws Exception {
         Object result = step.call();
         Checkpoint.Range children = new Checkpoint.Range(firstChild, journal.flushChildren());
         Checkpoint.Change finished;

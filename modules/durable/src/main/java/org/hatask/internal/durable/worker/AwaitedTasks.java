@@ -13,6 +13,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskExecutor;
 
 /**
@@ -48,6 +49,12 @@ public final class AwaitedTasks {
     public boolean isWaiting(String taskId) {
         waits.keySet().removeIf(CompletableFuture::isDone); // A future's callback may not have run yet.
         return waits.values().stream().anyMatch(wait -> wait.parentId().equals(taskId));
+    }
+
+    /** Returns whether a task of this node waits for the attempt, and no other node can execute the attempt's task. */
+    public boolean isNeededHere(Attempt attempt) {
+        return waits.values().stream().anyMatch(wait -> wait.childId().equals(attempt.taskId()))
+                && !RoleRouter.anotherNodeCanExecute(dependencies.cluster().view(), attempt.task());
     }
 
     /**

@@ -60,6 +60,7 @@ public final class ClaimedTask {
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
     private volatile boolean lostCheckpoint;
+    private volatile @Nullable Duration schedulePeriod;
 
     // Guarded by this object's monitor.
     private @Nullable String progress;
@@ -196,6 +197,16 @@ public final class ClaimedTask {
 
     public boolean hasLostCheckpoint() {
         return lostCheckpoint;
+    }
+
+    /** Returns the period of the task's schedule at the start of the attempt, or null if there is none. */
+    @Nullable
+    Duration schedulePeriod() {
+        return schedulePeriod;
+    }
+
+    public void setSchedulePeriod(Duration period) {
+        schedulePeriod = period;
     }
 
     void markOutOfMemory() {

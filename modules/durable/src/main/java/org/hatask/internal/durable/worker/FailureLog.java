@@ -35,7 +35,7 @@ public final class FailureLog {
                     : "Durable task " + before.task() + " " + before.id() + " is " + after.state()
                             + " and does not run again unless an operator retries it: " + error;
             logError(line, thrown);
-        } else if (after.state() == TaskState.RETRY_WAIT && after.failures() > before.failures()) {
+        } else if (after.state() == TaskState.RETRY_WAIT && after.hasFailedAttemptOf(before)) {
             log.warn(
                     "Attempt {} of task {} {} failed and is retried at {}: {}",
                     before.attempt(),

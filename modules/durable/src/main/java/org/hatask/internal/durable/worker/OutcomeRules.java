@@ -93,7 +93,7 @@ final class OutcomeRules {
                     unreadable);
         }
         if (outcome instanceof Outcome.Failed failed) {
-            UnaryOperator<TaskRecord> failure = failureStep(task, failed);
+            UnaryOperator<TaskRecord> failure = failureStep(claimed, failed);
             return record -> isFirstFenceRefusal(record, failed)
                     ? Transitions.delayRerunUntil(
                             Transitions.markInterrupted(record, store.now(), FENCED_MESSAGE),
@@ -106,7 +106,7 @@ final class OutcomeRules {
             return record -> Transitions.release(record, store.now().plus(delay));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
-            return timeoutStep(task, unknown);
+            return timeoutStep(claimed, unknown);
         }
         if (outcome instanceof Outcome.Unknown unknown) {
             return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
@@ -189,29 +189,30 @@ final class OutcomeRules {
         return new String(json, StandardCharsets.UTF_8);
     }
 
-    private UnaryOperator<TaskRecord> failureStep(TaskDefinition task, Outcome.Failed failed) {
+    private UnaryOperator<TaskRecord> failureStep(ClaimedTask claimed, Outcome.Failed failed) {
+        TaskDefinition task = claimed.task();
         String error = text(codec.writeErrorForStore(task, failed));
         TaskFailure failure =
                 new TaskFailure(TaskFailure.Kind.THREW, failed.error().toString(), error);
         RetryPolicy policy = policy(task);
         return record -> {
             int allowed = policy.allowedFailures(failed, record.maxAttempts(), record.rerunsOnNodeLoss());
-            return Transitions.markFailed(record, store.now(), failure, retryDelay(policy, record), allowed);
+            return Transitions.markFailed(record, store.now(), failure, retryDelay(claimed, record), allowed);
         };
     }
 
-    private UnaryOperator<TaskRecord> timeoutStep(TaskDefinition task, Outcome.Unknown unknown) {
+    private UnaryOperator<TaskRecord> timeoutStep(ClaimedTask claimed, Outcome.Unknown unknown) {
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.TIMED_OUT, toSentence(unknown.reason()), null);
-        RetryPolicy policy = policy(task);
+        RetryPolicy policy = policy(claimed.task());
         return record -> {
             boolean retryable = policy.covers(new TaskTimeoutException(
                     unknown.reason(), record.task(), record.id(), String.valueOf(record.lastNode()), null));
-            return Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(policy, record) : null);
+            return Transitions.markFailed(record, store.now(), failure, retryable ? retryDelay(claimed, record) : null);
         };
     }
 
-    private static Duration retryDelay(RetryPolicy policy, TaskRecord record) {
-        return policy.pauseAfter(record.failures() + 1);
+    private Duration retryDelay(ClaimedTask claimed, TaskRecord record) {
+        return policy(claimed.task()).pauseAfter(record.failures() + 1, claimed.schedulePeriod());
     }
 
     private RetryPolicy policy(TaskDefinition task) {

@@ -183,7 +183,7 @@ class SchedulesTest {
     private UnaryOperator<TaskRecord> begin(TaskRecord run, NodeLoss onNodeLoss) {
         claimed = database.start(run, onNodeLoss);
         return scheduler()
-                .replacementStep(new Schedule.Key(run.task(), run.schedule().scheduleId()), claimed);
+                .replacementStep(new Schedule.Key(run.task(), run.schedule().scheduleId()), claimed, period -> {});
     }
 
     /** Changes the run that was claimed last. */

@@ -1,0 +1,62 @@
+package org.hatask.internal.durable.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
+import org.junit.jupiter.api.Test;
+
+/** Tests how steps reset the failures of a task that allows two failures. */
+class CheckpointTest {
+
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+
+    private TaskRecord task = TaskRecord.submitted("id", "mail", "[]", NOW, "n1", null, Duration.ZERO, null, 2);
+    private Checkpoint checkpoint = new Checkpoint();
+
+    private void startAttempt(int newSteps) {
+        task = task.claimedBy(new Lease("w.1", "n1"), NOW, 0, NodeLoss.RERUN);
+        for (int i = 0; i < newSteps; i++) {
+            Checkpoint.Change step = new Checkpoint.Change(task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
+            checkpoint = new Checkpoint(checkpoint.with(List.of(step), task).toEntry(task));
+        }
+    }
+
+    private void failAttempt(int newSteps) {
+        startAttempt(newSteps);
+        TaskRecord running = task;
+        task = Transitions.markFailed(
+                Transitions.resetFailures(task, checkpoint.attemptOfLastReset()),
+                NOW,
+                new TaskFailure(TaskFailure.Kind.THREW, "no", null),
+                Duration.ZERO);
+        assertThat(task.hasFailedAttemptOf(running)).isTrue();
+    }
+
+    @Test
+    void stepsResetTheFailuresAHundredTimes() {
+        while (task.isWaiting() && task.attempt() < 200) {
+            failAttempt(2);
+        }
+
+        assertThat(task.state()).isEqualTo(TaskState.FAILED);
+        assertThat(task.attempt()).isEqualTo(102);
+    }
+
+    @Test
+    void theStepOfALostAttemptResetsTheFailuresOnceAndKeepsTheNodeDeaths() {
+        failAttempt(0);
+        startAttempt(1);
+        task = Transitions.markLost(task, NOW, "Lost.", 3);
+
+        failAttempt(0);
+        assertThat(task.state()).isEqualTo(TaskState.RETRY_WAIT);
+        assertThat(task.nodeDeaths()).isOne();
+
+        failAttempt(0);
+        assertThat(task.state()).isEqualTo(TaskState.FAILED);
+    }
+}
