@@ -176,8 +176,12 @@ public interface HaTasks {
      *
      * <p>A call during an attempt does not shorten the wait that follows the attempt.
      *
-     * @return true if the due time was moved. False if the task does not exist, is already due, is running, has finished or expired, is
-     *     parked or unreadable, or is a child that its {@linkplain #batch batch} has not released yet
+     * <p>A due task that has failed before waits briefly for a node on which it has not failed. This method ends that wait too. A task
+     * that this call makes due still waits up to two seconds for such a node.
+     *
+     * @return true if the due time was moved, or the time in which the task prefers another node was ended. False if the task does not
+     *     exist, is due and past that time, is running, has finished or expired, is parked or unreadable, or is a child that its
+     *     {@linkplain #batch batch} has not released yet
      */
     boolean runNow(String taskId);
 }

@@ -119,9 +119,34 @@ class BadNodeTest {
             return CompletableFuture.completedFuture(workOrHang());
         }
 
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "10ms"))
+        public CompletableFuture<String> snoozing() {
+            String node = work();
+            if (FAILURES.isEmpty() || TaskContext.current().attempt() <= 10) {
+                throw new SnoozeException(Duration.ofMillis(10), "not yet");
+            }
+            return CompletableFuture.completedFuture(node);
+        }
+
         @HaTask(delivery = Delivery.DURABLE, slots = 8)
         public CompletableFuture<String> once() {
             return CompletableFuture.completedFuture(work());
+        }
+    }
+
+    @Component("reader")
+    @Profile("reader")
+    static class Reader {
+        @HaTask(
+                delivery = Delivery.DURABLE,
+                slots = 2,
+                timeout = "100ms",
+                retry = @Retry(maxAttempts = 8, delay = "10ms"))
+        public CompletableFuture<String> read(boolean ignoresInterrupt) {
+            if (ignoresInterrupt) {
+                released.join();
+            }
+            return CompletableFuture.completedFuture("read");
         }
     }
 
@@ -150,7 +175,7 @@ class BadNodeTest {
     @EnableScheduling
     @Boot.ImportDataSource
     @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
-    @Import({Desk.class, Accounts.class, Jobs.class, Nightly.class, CacheLoader.class})
+    @Import({Desk.class, Accounts.class, Jobs.class, Reader.class, Nightly.class, CacheLoader.class})
     static class Application {}
 
     @BeforeEach
@@ -248,7 +273,7 @@ class BadNodeTest {
 
     @Test
     @Extended
-    void aDurableRetryWaitsForTheBusyHealthyNode() throws Exception {
+    void aLastAttemptWaitsForTheBusyHealthyNode() throws Exception {
         HANGING.add("n1");
         Jobs jobs = cluster.add("n1", WITH_STORE).bean(Jobs.class);
         jobs.retried();
@@ -262,6 +287,34 @@ class BadNodeTest {
         released.complete(null);
 
         assertThat(task).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("n1");
+    }
+
+    @Test
+    @Extended
+    void aTaskThatSnoozesDoesNotReturnToTheNodeOnWhichItHasFailed() {
+        BROKEN.add("n2");
+        startTwoNodes(WITH_STORE);
+
+        assertThat(cluster.node("n2").bean(Jobs.class).snoozing())
+                .succeedsWithin(TestNodes.TIMEOUT)
+                .isEqualTo("n1");
+        assertThat(FAILURES).hasSize(1);
+    }
+
+    @Test
+    @Extended
+    void theHangingAttemptsOfOneTaskLeaveSlotsForOtherTasks() {
+        Reader reader = cluster.add("n1", "ha.task-store.type=jdbc", "spring.profiles.active=reader")
+                .bean(Reader.class);
+        CompletableFuture<String> hanging = reader.read(true);
+
+        await().atMost(TestNodes.TIMEOUT)
+                .during(Duration.ofSeconds(4))
+                .until(() -> cluster.runsOf("reader.read").size() == 1);
+        assertThat(reader.read(false)).succeedsWithin(TestNodes.TIMEOUT);
+
+        released.complete(null);
+        assertThat(hanging).succeedsWithin(TestNodes.TIMEOUT);
     }
 
     @Test

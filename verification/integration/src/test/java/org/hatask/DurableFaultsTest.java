@@ -105,13 +105,11 @@ class DurableFaultsTest {
             run(trade);
         }
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "10ms"))
-        public void second(boolean failsFirst) {
-            if (failsFirst) {
-                lastStart = Instant.now();
-                if (TaskContext.current().attempt() == 1) {
-                    throw new IllegalStateException("not yet");
-                }
+        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 3, delay = "10ms"))
+        public void second() {
+            lastStart = Instant.now();
+            if (TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("not yet");
             }
         }
 
@@ -422,21 +420,16 @@ class DurableFaultsTest {
     }
 
     @Test
-    void failedTaskIsLeftToOtherNodesUntilItsOwnNodeSucceedsAgain() {
+    void failedTaskWaitsOnlyBrieflyForOtherNodes() {
         LINES.forEach((node, line) -> awaitClaims(line, !node.equals("n1")));
 
         HaTasks tasks = nodes.node("n1").bean(HaTasks.class);
-        String id = tasks.prepare("desk.second", true).submit().id();
-        await().until(() ->
-                TaskOperator.at(nodes.node("n1")).attempts(id).stream().anyMatch(attempt -> attempt.endedAt() != null));
-
-        tasks.prepare("desk.second", false).submit();
+        String id = tasks.prepare("desk.second").submit().id();
 
         await().until(() -> state(id) == TaskState.SUCCEEDED);
         List<Attempt> attempts = TaskOperator.at(nodes.node("n1")).attempts(id);
         assertThat(attempts).extracting(Attempt::node).containsExactly("n1", "n1");
-        // Four poll intervals.
-        assertThat(lastStart).isAfterOrEqualTo(attempts.get(0).endedAt().plusMillis(200));
+        assertThat(lastStart).isAfterOrEqualTo(attempts.get(0).endedAt().plusSeconds(2));
     }
 
     @Test

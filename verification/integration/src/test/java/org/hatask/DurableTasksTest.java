@@ -255,12 +255,19 @@ class DurableTasksTest {
             Attempt before = attempts.get(i - 1);
             Attempt next = attempts.get(i);
             Instant start = STARTS.get("t4").get(i);
-            // The same node also runs the next attempt if no other node claims the task within four poll intervals.
+            List<String> failedOn =
+                    attempts.stream().limit(i).map(Attempt::node).distinct().toList();
+            // A node gets the task again if the task has failed on all nodes, or if no other node claims it in time.
             assertThat(next)
                     .matches(
-                            attempt -> !attempt.node().equals(before.node())
-                                    || !start.isBefore(before.endedAt().plusMillis(200)),
-                            "not on the node of " + before);
+                            attempt -> !failedOn.contains(attempt.node())
+                                    || failedOn.size()
+                                            == nodes.node("n1")
+                                                    .bean(HaCluster.class)
+                                                    .members()
+                                                    .size()
+                                    || !start.isBefore(before.endedAt().plusSeconds(2)),
+                            "on none of " + failedOn);
         }
     }
 

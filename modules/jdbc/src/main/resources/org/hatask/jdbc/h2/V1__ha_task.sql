@@ -22,6 +22,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     predecessor      VARCHAR,                        -- the id of a replaced task, which must stop running first
     unreadable_on    VARCHAR,                        -- the incarnations that cannot read the values, and leave the task to others
     unreadable_group BIGINT,                         -- stands for task and unreadable_on in an index
+    failed_on        VARCHAR,                        -- the ids of the nodes on which an attempt has failed
+    avoid_until      TIMESTAMP(3) WITH TIME ZONE,    -- until when those nodes leave the task to the others
     -- The state and the claim
     state            VARCHAR NOT NULL,
     quarantined_from VARCHAR,                        -- the state of a corrupt row before it became QUARANTINED
@@ -91,6 +93,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     ordered          BOOLEAN DEFAULT FALSE NOT NULL,
     predecessor      VARCHAR,
     unreadable_on    VARCHAR,
+    failed_on        VARCHAR,
+    avoid_until      TIMESTAMP(3) WITH TIME ZONE,
     claim_no         BIGINT NOT NULL DEFAULT 0,
     last_node_id     VARCHAR,
     cancel_requested BOOLEAN NOT NULL,

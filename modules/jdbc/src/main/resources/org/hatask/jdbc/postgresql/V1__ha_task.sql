@@ -25,6 +25,8 @@ CREATE TABLE IF NOT EXISTS ha_task (
     predecessor      TEXT COLLATE "C",               -- the id of a replaced task, which must stop running first
     unreadable_on    TEXT,                           -- the incarnations that cannot read the values, and leave the task to others
     unreadable_group BIGINT,                         -- stands for task and unreadable_on in an index
+    failed_on        TEXT,                           -- the ids of the nodes on which an attempt has failed
+    avoid_until      TIMESTAMPTZ(3),                 -- until when those nodes leave the task to the others
     -- The state and the claim
     state            TEXT COLLATE "C" NOT NULL,
     quarantined_from TEXT,                           -- the state of a corrupt row before it became QUARANTINED
@@ -100,6 +102,8 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     ordered          BOOLEAN NOT NULL DEFAULT FALSE,
     predecessor      TEXT COLLATE "C",
     unreadable_on    TEXT,
+    failed_on        TEXT,
+    avoid_until      TIMESTAMPTZ(3),
     claim_no         BIGINT NOT NULL DEFAULT 0,
     last_node_id     TEXT,
     cancel_requested BOOLEAN NOT NULL,

@@ -34,8 +34,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
 
     public static final Duration LEASE = Duration.ofSeconds(60);
 
-    public static final ClaimRequest.Claimable WANTED =
-            new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false, false);
+    public static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false);
     public static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     @Test
@@ -98,7 +97,7 @@ public abstract class BuiltInStoreConformanceTest extends TaskStoreConformanceTe
 
     public static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
         return new ClaimRequest(
-                new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
+                new Lease(worker, "n1"), tasks, Set.of(), atMost, false, List.of(), null, Integer.MAX_VALUE);
     }
 
     /** Retries an assertion that depends on another view of the store, or on the passing of time. */

@@ -37,6 +37,9 @@ import org.hatask.internal.text.Durations;
  */
 public final class StandstillDetector {
 
+    /** A task that has waited for another node is reported no sooner than this after the end of that wait. */
+    private static final Duration TIME_TO_CLAIM = Duration.ofSeconds(5);
+
     private final TaskStore store;
     private final TaskRegistry registry;
     private final Supplier<ClusterView> view;
@@ -105,7 +108,7 @@ public final class StandstillDetector {
             NextAttempt next = new NextAttempt(first.id(), first.attempt());
             Instant since = waitingSince.getOrDefault(next, now);
             stillWaiting.put(next, since);
-            if (standsStill(first, taskLimits, since, now)) {
+            if (!first.avoidance().lastsAt(now.minus(TIME_TO_CLAIM)) && standsStill(first, taskLimits, since, now)) {
                 stalled.add(new Standstill.StalledTasks(
                         dueCounts.getOrDefault(first.task(), 1L),
                         first,

@@ -41,9 +41,6 @@ import org.hatask.internal.durable.worker.WorkerSettings;
  */
 final class TaskPoller {
 
-    /** For how many poll intervals a task is left to other nodes after an attempt on this node. */
-    private static final int INTERVALS_LEFT_TO_OTHERS = 4;
-
     private static final int MAX_CLAIM_SIZE = 100;
 
     /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities do not starve. */
@@ -191,7 +188,6 @@ final class TaskPoller {
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
         wanted.keySet().retainAll(capacity.keySet());
         boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
-        Duration leaveToOthers = settings.pollInterval().multipliedBy(INTERVALS_LEFT_TO_OTHERS);
         Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
         Instant overdueBefore = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY
                 ? store.now().minus(OVERDUE_AFTER)
@@ -199,7 +195,7 @@ final class TaskPoller {
         ClaimRequest request = new ClaimRequest(
                 holder,
                 withFormerNames(wanted),
-                leaveToOthers,
+                claimedTasks.barredIds(),
                 atMost,
                 prefetches,
                 effective,
@@ -306,7 +302,7 @@ final class TaskPoller {
                 Objects.requireNonNull(lease.worker(), "The node is not registered in the task store"),
                 view.self().id());
         return new ClaimRequest(
-                holder, executableTasks(view), Duration.ZERO, 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
+                holder, executableTasks(view), Set.of(), 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
     }
 
     ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
@@ -342,8 +338,7 @@ final class TaskPoller {
                                 runner.epoch(task),
                                 others,
                                 task.onNodeLoss(),
-                                task.flow().isKeyed(),
-                                dependencies.verdict().hasFailedLast(view.self(), task)));
+                                task.flow().isKeyed()));
             }
         }
         return executable;

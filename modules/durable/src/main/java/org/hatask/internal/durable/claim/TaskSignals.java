@@ -12,6 +12,7 @@ import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.EligibleNodes;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.protocol.Signal;
@@ -47,16 +48,23 @@ public final class TaskSignals {
      *
      * @param count the estimated number of tasks
      * @param hops how many nodes have already passed the announcement on
-     * @param lastNode the node of a task's last attempt, which leaves that task to other nodes; null if there is no such node
+     * @param avoidedNode a node on which a task has failed, and which leaves that task to other nodes; null if there is no such node
      */
     public record Announcement(
-            int count, int hops, @Nullable String lastNode) {
+            int count, int hops, @Nullable String avoidedNode) {
 
         static final Announcement ONE = new Announcement(1, 0, null);
 
+        static Announcement of(TaskRecord task) {
+            return new Announcement(
+                    1, 0, task.avoidance().failedOn().stream().findAny().orElse(null));
+        }
+
         Announcement merge(Announcement other) {
             return new Announcement(
-                    count + other.count, Math.min(hops, other.hops), lastNode != null ? lastNode : other.lastNode);
+                    count + other.count,
+                    Math.min(hops, other.hops),
+                    avoidedNode != null ? avoidedNode : other.avoidedNode);
         }
     }
 
@@ -138,7 +146,7 @@ public final class TaskSignals {
                 .sorted(current.ringOrder())
                 .collect(Collectors.toCollection(ArrayList::new));
         if (successors.size() > 1) {
-            successors.removeIf(node -> node.id().equals(announcement.lastNode()));
+            successors.removeIf(node -> node.id().equals(announcement.avoidedNode()));
         }
         // After more hops than there are other nodes, the signal has been around the ring.
         if (!successors.isEmpty() && hops < MAX_HOPS && hops <= successors.size()) {

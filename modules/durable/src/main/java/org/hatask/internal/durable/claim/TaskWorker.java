@@ -232,7 +232,7 @@ public final class TaskWorker {
 
     /** Announces a task that an operator has changed, and the tasks that may have waited for it in its limits. */
     public void announceChanged(TaskRecord task, List<TaskLimit> limits) {
-        announce(task.task(), new Announcement(1, 0, task.lastNode()));
+        announce(task.task(), Announcement.of(task));
         signalIfReturned(task);
         announceFreed(limits);
     }
@@ -256,13 +256,15 @@ public final class TaskWorker {
         }
     }
 
-    /** Wakes another node for a task that has returned to the store, if this node will not claim the task again. */
+    /** Wakes another node for a task that has returned to the store, if this node may not claim the task again. */
     private void signalIfReturned(TaskRecord task) {
         if (task.isWaiting()) {
-            // The claim leaves a task to other nodes after an attempt on this node.
+            // The end of an attempt on this node may mean that this node has lost its role.
+            boolean mayLeave = nodeId.equals(task.lastNode())
+                    || task.avoidance().failedOn().contains(nodeId);
             registry.find(task.task())
-                    .filter(definition -> nodeId.equals(task.lastNode()) || !hasSlot(definition.name()))
-                    .ifPresent(definition -> signals.signalDue(definition, new Announcement(1, 0, task.lastNode())));
+                    .filter(definition -> mayLeave || !hasSlot(definition.name()))
+                    .ifPresent(definition -> signals.signalDue(definition, Announcement.of(task)));
         }
     }
 

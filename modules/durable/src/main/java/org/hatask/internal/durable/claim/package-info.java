@@ -28,7 +28,8 @@
  *   <li>A claim may return any mix of the requested names, so the least capacity among them limits its size. The poller therefore first
  *       claims for the names with the most capacity, and last for all remaining names.
  *   <li>The store returns tasks by priority, and then by due time. Every fifth successful claim takes overdue tasks first, so that low
- *       priorities do not starve.
+ *       priorities do not starve. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
+ *       earlier attempts still hold half of their name's slots here.
  *   <li>The tasks enter {@code ClaimedTasks}, and {@code AttemptRunner} starts those that get a slot. A task that gets no slot within half
  *       a second is released. If a claim was full, the next round follows at once.
  *   <li>If announced tasks may remain, {@code TaskSignals} wakes another node. A lost signal only delays a task until the next poll.

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.model;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Comparator;
@@ -20,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param holder the worker and its node
  * @param tasks the task names that the worker may execute now, each with its conditions
- * @param leaveToOthers the usual {@link #reservation}: how long a due task whose last attempt ran on this node is reserved
- *     for other nodes, if any can execute the task
+ * @param barredIds the ids of the tasks that the worker must not get, because their earlier attempts hold too many of its slots
  * @param atMost the maximum number of tasks, at least 1
  * @param inAdvance whether the worker claims more tasks than it can start at once, so that some may briefly wait for a
  *     slot (the capacity to execute one task). The attempts are then excused, because their methods may never be called. A rerun is
@@ -34,18 +32,16 @@ import org.jspecify.annotations.Nullable;
 public record ClaimRequest(
         Lease holder,
         Map<String, Claimable> tasks,
-        Duration leaveToOthers,
+        Set<String> barredIds,
         int atMost,
         boolean inAdvance,
         List<TaskLimit> limits,
         @Nullable Instant overdueBefore,
         int maxNodeDeaths) {
 
-    /** Lets a retry wait for a busy node. The wait is limited, because a member may be unable to claim. */
-    private static final Duration RESERVATION_AFTER_FAILURE = Duration.ofMinutes(5);
-
     public ClaimRequest {
         tasks = Map.copyOf(tasks);
+        barredIds = Set.copyOf(barredIds);
         limits = List.copyOf(limits);
     }
 
@@ -54,24 +50,15 @@ public record ClaimRequest(
      *
      * @param epoch the epoch (the number that increases with every new master) under which the attempt starts, or 0 for
      *     none
-     * @param others the ids of the other nodes that may execute the task
+     * @param others the ids of the other nodes to which the worker may leave a task that {@linkplain Avoidance avoids} its node
      * @param onNodeLoss what happens to a task if its node is lost, as declared on the worker's node
      * @param keyed whether the task has a {@link org.hatask.TaskKey} on the worker's node, so that its keys take turns
-     * @param failedLast whether the last attempt of this name has failed on the worker's node
      */
-    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed, boolean failedLast) {
+    public record Claimable(long epoch, Set<String> others, NodeLoss onNodeLoss, boolean keyed) {
 
         public Claimable {
             others = Set.copyOf(others);
         }
-    }
-
-    /** Returns how long a due task of this name is reserved for other nodes if its last attempt ran on this node. */
-    public Duration reservation(Claimable task) {
-        if (task.others().isEmpty()) {
-            return Duration.ZERO;
-        }
-        return task.failedLast() ? RESERVATION_AFTER_FAILURE : leaveToOthers;
     }
 
     /** Returns whether a requested task has a key or a limit, so that its claim depends on other tasks. */
@@ -94,7 +81,7 @@ public record ClaimRequest(
         Map<String, Claimable> wanted = new HashMap<>(tasks);
         wanted.keySet().retainAll(names);
         return new ClaimRequest(
-                holder, wanted, leaveToOthers, count, inAdvance, limitsOf(names), overdueBefore, maxNodeDeaths);
+                holder, wanted, barredIds, count, inAdvance, limitsOf(names), overdueBefore, maxNodeDeaths);
     }
 
     public boolean isOverdue(Instant dueAt) {

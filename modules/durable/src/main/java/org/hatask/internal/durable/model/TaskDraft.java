@@ -41,6 +41,7 @@ public final class TaskDraft {
     public @Nullable String onFailure;
     public @Nullable String failureOf;
     public Set<String> unreadableOn = new TreeSet<>();
+    public Avoidance avoidance = Avoidance.NONE;
 
     TaskDraft() {}
 
@@ -74,10 +75,15 @@ public final class TaskDraft {
         onFailure = record.onFailure();
         failureOf = record.failureOf();
         unreadableOn.addAll(record.unreadableOn());
+        avoidance = record.avoidance();
     }
 
     public void finishAttempt(Instant now, TaskAttempt.End attemptEnd, @Nullable String error) {
         editLastAttempt(last -> last.ended(now, attemptEnd, error));
+        if (attemptEnd == TaskAttempt.End.FAILED || attemptEnd == TaskAttempt.End.TIMED_OUT) {
+            avoidance =
+                    avoidance.afterFailureOn(attempts.get(attempts.size() - 1).node());
+        }
         unreadableOn.clear();
         if (failure != null && failure.kind() == TaskFailure.Kind.UNREADABLE) {
             failure = null;
@@ -110,6 +116,7 @@ public final class TaskDraft {
             }
         } else if (next != TaskState.PARKED) {
             dueAt = at;
+            avoidance = avoidance.forAttemptAt(at, failures, maxAttempts);
         }
     }
 
@@ -143,6 +150,7 @@ public final class TaskDraft {
                 flow,
                 onFailure,
                 failureOf,
-                unreadableOn);
+                unreadableOn,
+                avoidance);
     }
 }

@@ -56,6 +56,7 @@ import org.jspecify.annotations.Nullable;
  *     failure
  * @param unreadableOn the incarnations of the nodes that could not read a stored value of the task since its last attempt. These nodes
  *     do not claim the task
+ * @param avoidance the nodes on which the task has failed after those earlier attempts, and how long the next attempt avoids them
  */
 public record TaskRecord(
         String id,
@@ -86,7 +87,8 @@ public record TaskRecord(
         TaskFlow flow,
         @Nullable String onFailure,
         @Nullable String failureOf,
-        Set<String> unreadableOn) {
+        Set<String> unreadableOn,
+        Avoidance avoidance) {
 
     /** The maximum number of attempts in a record. */
     public static final int MAX_ATTEMPTS_KEPT = 20;
@@ -202,9 +204,9 @@ public record TaskRecord(
         return state == TaskState.FAILED || state == TaskState.PARKED || isUnreadable();
     }
 
-    /** Returns whether the task waits for a later due time, which an operator can move to now. */
+    /** Returns whether the task waits for a later due time or for another node, so that an operator can end the wait. */
     public boolean allowsRunNow(Instant now) {
-        return isWaiting() && dueAt.isAfter(now) && !isUnreadable() && !isOutdated(now);
+        return isWaiting() && (dueAt.isAfter(now) || avoidance.lastsAt(now)) && !isUnreadable() && !isOutdated(now);
     }
 
     /** Returns whether the task waits, has reached its due time and has not expired. */

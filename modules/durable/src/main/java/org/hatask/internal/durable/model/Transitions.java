@@ -37,6 +37,7 @@ public final class Transitions {
                             : task.expiresAt() != null);
             TaskState waiting = isRetry ? TaskState.RETRY_WAIT : TaskState.PENDING;
             draft.endClaim(task.cancelRequested() ? TaskState.CANCELLED : waiting, dueAgain);
+            draft.avoidance = task.avoidance(); // The same attempt follows, so its wait does not start again.
         });
     }
 
@@ -261,6 +262,7 @@ public final class Transitions {
             draft.unreadableOn.clear();
             draft.state = TaskState.PENDING;
             draft.dueAt = now;
+            draft.avoidance = Avoidance.NONE;
             draft.expiresAt = null;
             draft.attemptsBefore = task.attempt();
             draft.failures = 0;
@@ -316,15 +318,26 @@ public final class Transitions {
         });
     }
 
-    /** Makes a waiting task due. Changes no other task, so a task that is already due keeps its place in the queue. */
+    /**
+     * Makes a waiting task due. A task that is already due keeps its place in the queue, and stops waiting for another node. Changes no
+     * other task.
+     */
     public static TaskRecord runNow(TaskRecord task, Instant now) {
-        return task.allowsRunNow(now) ? withDueTime(task, now) : task;
+        if (!task.allowsRunNow(now)) {
+            return task;
+        }
+        return task.isDue(now)
+                ? task.edit(draft -> draft.avoidance = task.avoidance().ended())
+                : withDueTime(task, now);
     }
 
     /** Changes the time at which a waiting task is due. */
     public static TaskRecord withDueTime(TaskRecord task, Instant time) {
         requireState(task, TaskState.PENDING, TaskState.RETRY_WAIT);
-        return task.edit(draft -> draft.dueAt = time);
+        return task.edit(draft -> {
+            draft.dueAt = time;
+            draft.avoidance = task.avoidance().movedTo(time);
+        });
     }
 
     /** Sets the progress of the running attempt, unless the text is null. */

@@ -10,6 +10,7 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.RetryPolicy;
+import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.execute.Outcome;
@@ -47,6 +48,7 @@ record CoordinatedSchedule(
      * @param failures how many attempts have failed or timed out
      * @param nodeDeaths how many attempts were lost with their node
      * @param dueAt the earliest start of the next attempt
+     * @param avoidance the incarnations on which the run has failed
      * @param ownerStops whether the owner is shutting down, so that its loss does not count as a node death
      */
     record OpenRun(
@@ -56,15 +58,22 @@ record CoordinatedSchedule(
             int failures,
             int nodeDeaths,
             Instant dueAt,
+            Avoidance avoidance,
             boolean ownerStops) {
 
         OpenRun {
             startedAt = StoredTimes.normalize(startedAt);
             dueAt = StoredTimes.normalize(dueAt);
+            avoidance = Objects.requireNonNullElse(avoidance, Avoidance.NONE);
         }
 
-        OpenRun(@Nullable String owner, Instant startedAt, int attempt, int failures, int nodeDeaths, Instant dueAt) {
-            this(owner, startedAt, attempt, failures, nodeDeaths, dueAt, false);
+        /** Returns the run as it waits for the attempt after this one. */
+        OpenRun waiting(TaskDefinition task, int allFailures, int allDeaths, Instant nextAt) {
+            Avoidance nodes =
+                    allFailures > failures ? avoidance.afterFailureOn(Objects.requireNonNull(owner)) : avoidance;
+            Avoidance next =
+                    nodes.forAttemptAt(nextAt, allFailures, task.retry().maxAttempts());
+            return new OpenRun(null, startedAt, attempt, allFailures, allDeaths, nextAt, next, false);
         }
     }
 
@@ -119,20 +128,29 @@ record CoordinatedSchedule(
     CoordinatedSchedule claim(String incarnation, Instant now) {
         return withRun(
                 run == null || run.attempt() == 0
-                        ? new OpenRun(incarnation, now, 1, 0, 0, now)
+                        ? new OpenRun(incarnation, now, 1, 0, 0, now, Avoidance.NONE, false)
                         : new OpenRun(
                                 incarnation,
                                 run.startedAt(),
                                 run.attempt() + 1,
                                 run.failures(),
                                 run.nodeDeaths(),
-                                now));
+                                now,
+                                run.avoidance(),
+                                false));
     }
 
     CoordinatedSchedule withStoppingOwner() {
         OpenRun open = Objects.requireNonNull(run);
         return withRun(new OpenRun(
-                owner(), open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), open.dueAt(), true));
+                owner(),
+                open.startedAt(),
+                open.attempt(),
+                open.failures(),
+                open.nodeDeaths(),
+                open.dueAt(),
+                open.avoidance(),
+                true));
     }
 
     /** Applies the outcome of the owner's attempt, with the rules of durable tasks. */
@@ -144,8 +162,7 @@ record CoordinatedSchedule(
             return finish(definition, null, now);
         } else if (outcome instanceof Outcome.Snoozed snoozed) {
             Instant dueAt = now.plus(snoozed.delay());
-            return withRun(
-                    new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), open.nodeDeaths(), dueAt));
+            return withRun(open.waiting(definition, open.failures(), open.nodeDeaths(), dueAt));
         } else if (outcome instanceof Outcome.Refused) {
             return withRun(new OpenRun(
                     null,
@@ -153,7 +170,9 @@ record CoordinatedSchedule(
                     open.attempt() - 1,
                     open.failures(),
                     open.nodeDeaths(),
-                    now.plusSeconds(1)));
+                    now.plusSeconds(1),
+                    open.avoidance(),
+                    false));
         } else if (outcome instanceof Outcome.Failed failed && failed.isLostCall()) {
             return afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
         } else if (outcome instanceof Outcome.Failed failed && !failed.isInterruptedCall()) {
@@ -177,7 +196,7 @@ record CoordinatedSchedule(
         int failures = open.failures() + 1;
         Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures)));
         return failures < allowedFailures
-                ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), failures, open.nodeDeaths(), retryAt))
+                ? withRun(open.waiting(definition, failures, open.nodeDeaths(), retryAt))
                 : finish(definition, error, now);
     }
 
@@ -186,7 +205,7 @@ record CoordinatedSchedule(
         OpenRun open = Objects.requireNonNull(run);
         int nodeDeaths = open.nodeDeaths() + (open.ownerStops() ? 0 : deaths);
         return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < DEATHS_TO_FAIL
-                ? withRun(new OpenRun(null, open.startedAt(), open.attempt(), open.failures(), nodeDeaths, now))
+                ? withRun(open.waiting(definition, open.failures(), nodeDeaths, now))
                 : finish(definition, reason, now);
     }
 

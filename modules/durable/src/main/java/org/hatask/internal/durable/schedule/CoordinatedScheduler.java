@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,6 +30,7 @@ import org.hatask.internal.durable.admin.LongRunDetector;
 import org.hatask.internal.durable.admin.StalledSchedule;
 import org.hatask.internal.durable.admin.Standstill;
 import org.hatask.internal.durable.admin.TaskFailures;
+import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Journal;
@@ -56,8 +56,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(3);
 
-    /** How long a due retry is left to the other nodes, which read the record once a second. */
-    private static final Duration LEAVE_TO_OTHERS = Duration.ofSeconds(10);
+    /** How long a due run that has failed before may wait, also for another node, until it is reported. */
+    private static final Duration PATIENCE_WITH_RETRY = Avoidance.WAIT_OF_LAST_ATTEMPT.plusSeconds(5);
 
     private final List<TaskDefinition> tasks;
     private final DurableDependencies dependencies;
@@ -72,9 +72,6 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private final Map<String, CoordinatedSchedule.RunFailure> dismissed = new ConcurrentHashMap<>();
     /** The duration of the longest successful run that this node has seen. */
     private final Map<TaskDefinition, Duration> longestRuns = new ConcurrentHashMap<>();
-
-    /** The run as this node left it after its last attempt. */
-    private final Map<TaskDefinition, CoordinatedSchedule.OpenRun> leftRuns = new HashMap<>();
 
     private Future<?> timer = CompletableFuture.completedFuture(null);
     private long lastContactNanos;
@@ -146,9 +143,6 @@ public final class CoordinatedScheduler implements AutoCloseable {
         }
         if (before.owner() == null && !after.dueAt().isAfter(now) && mayStart(task) && tryTakeRun(task, after, now)) {
             after = after.claim(self().incarnation(), now);
-        }
-        if (self().incarnation().equals(before.owner()) && after.run() != null) {
-            leftRuns.put(task, after.run());
         }
         boolean written = !(after.equals(before) && copies.agree()) && records.write(copies, after);
         if (written && before.owner() != null && after.owner() == null) {
@@ -243,7 +237,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 && dependencies.executor().admits(task, partition(task));
     }
 
-    /** Returns false if the verdict excludes this node, or if another node should make the retry of this node's attempt. */
+    /** Returns false if the verdict excludes this node, or if the run avoids this node. */
     private boolean tryTakeRun(TaskDefinition task, CoordinatedSchedule schedule, Instant now) {
         List<Node> others = dependencies
                 .alternatives(task)
@@ -251,10 +245,11 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 .toList();
         CoordinatedSchedule.OpenRun run = schedule.run();
         int failures = run == null ? 0 : run.failures();
-        boolean leavesRetry = failures > 0
-                && Objects.equals(run, leftRuns.get(task))
-                && now.isBefore(schedule.dueAt().plus(LEAVE_TO_OTHERS))
-                && others.stream().anyMatch(node -> dependencies.verdict().mayLeaveRetryTo(node, task));
+        List<String> candidates = others.stream()
+                .filter(node -> dependencies.verdict().mayLeaveRetryTo(node, task))
+                .map(Node::incarnation)
+                .toList();
+        boolean leavesRetry = run != null && run.avoidance().avoids(self().incarnation(), candidates, now);
         return !leavesRetry && dependencies.tryTakeAttempt(task, failures, others.stream());
     }
 
@@ -293,7 +288,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
             Timetable times = schedule.timetable();
             int failures = schedule.run() == null ? 0 : schedule.run().failures();
             if (times != null
-                    && (schedule.dueAt().isBefore(now.minus(Standstill.PATIENCE))
+                    && (schedule.dueAt().isBefore(now.minus(failures == 0 ? Standstill.PATIENCE : PATIENCE_WITH_RETRY))
                             || StalledSchedules.keepsFailing(times, failures, schedule.owner() != null, now))) {
                 stalled.add(new StalledSchedule(task, "", times.next(), failures, null));
             }

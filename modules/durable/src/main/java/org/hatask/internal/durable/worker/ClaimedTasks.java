@@ -63,6 +63,7 @@ public final class ClaimedTasks {
     private final Deque<Start> starts = new ArrayDeque<>();
 
     private final int concurrency;
+    private final Map<String, Integer> ownSlots;
     private final Predicate<String> mayUseExtraSlot;
     private final Function<String, @Nullable NodeConcurrency> limits;
 
@@ -106,6 +107,7 @@ public final class ClaimedTasks {
         this.limits = limits;
         this.mayUseExtraSlot = mayUseExtraSlot.and(name -> !ownSlots.containsKey(name));
         this.concurrency = concurrency;
+        this.ownSlots = ownSlots;
         ownSlots.forEach((name, count) -> slotsByName.put(name, new FairShares(count)));
         this.maxFinishing = MAX_FINISHING_PER_SLOT * concurrency
                 + ownSlots.values().stream().mapToInt(Integer::intValue).sum();
@@ -115,11 +117,14 @@ public final class ClaimedTasks {
     /** Tracks the tasks of one claim. Returns those that must not start; they are FINISHING, and the caller must release them. */
     public synchronized List<ClaimedTask> add(List<ClaimedTask> claim) {
         List<ClaimedTask> refused = new ArrayList<>();
+        Set<String> barred = barredIds(); // An attempt may have timed out during the claim.
         for (ClaimedTask claimed : claim) {
             if (tasks.isEmpty()) {
                 whenEmpty = new CompletableFuture<>();
             }
-            if (closed || !mayRunBesideOthers(claimed)) {
+            if (closed
+                    || !mayRunBesideOthers(claimed)
+                    || (!barred.isEmpty() && barred.contains(claimed.record().id()))) {
                 finish(claimed);
                 refused.add(claimed);
             } else {
@@ -223,6 +228,25 @@ public final class ClaimedTasks {
     synchronized void freeKeptSlot(ClaimedTask claimed) {
         overdue.remove(claimed);
         slotsOf(claimed.task().name()).release(claimed.task().name());
+    }
+
+    /** Returns the ids of the tasks that must not start here, because their earlier attempts hold half of the slots of their name. */
+    public synchronized Set<String> barredIds() {
+        Map<String, Integer> kept = new HashMap<>();
+        Set<String> barred = new HashSet<>();
+        for (ClaimedTask claimed : overdue) {
+            String id = claimed.record().id();
+            if (2 * kept.merge(id, 1, Integer::sum) >= slotCount(claimed.task().name())) {
+                barred.add(id);
+            }
+        }
+        return barred;
+    }
+
+    private int slotCount(String name) {
+        int slots = ownSlots.getOrDefault(name, concurrency);
+        NodeConcurrency limit = limits.apply(name);
+        return limit == null ? slots : Math.min(slots, limit.limit());
     }
 
     /** Returns the names of the tasks whose method has kept its slot after its attempt. */

@@ -61,7 +61,10 @@ class TaskRecordTest {
     void runNowMovesOnlyAWaitingTaskThatIsReadableAndHasNotExpired() {
         Instant nextHour = NOW.plusSeconds(3600);
         oneOfEach().forEach((state, record) -> {
-            TaskRecord task = record.edit(draft -> draft.dueAt = nextHour);
+            TaskRecord task = record.edit(draft -> {
+                draft.dueAt = nextHour;
+                draft.avoidance = Avoidance.NONE;
+            });
             TaskRecord unreadable = task.edit(draft -> draft.unreadableOn = Set.of("i1"));
             boolean waits = state == TaskState.PENDING || state == TaskState.RETRY_WAIT;
 

@@ -15,11 +15,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.flow.TaskQueue;
+import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.rows.Column;
+import org.hatask.internal.jdbc.rows.NodeList;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
@@ -30,8 +32,8 @@ import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 public final class JdbcClaim {
 
     /**
-     * The maximum number of tasks per range that a claim skips because they are locked, expired or reserved for other
-     * nodes.
+     * The maximum number of tasks per range that a claim skips because they are locked, expired or avoid this
+     * node.
      */
     public static final int MAX_SKIPPED = 300;
 
@@ -63,7 +65,7 @@ public final class JdbcClaim {
              FROM {tasks} t {byDueTime}
              WHERE {inQueue} AND due_at BETWEEN :first# AND :last# AND due_at <= {now}
              {order} {direction} LIMIT :size)
-            """.replace("{claimable}", claimable(":leftToOthers#"))
+            """.replace("{claimable}", claimable(":others#"))
             .replace("{inQueue}", DueQueues.inQueue(":task#", ":keyed#", ":priority#"))
             .replace("{order}", DueQueues.BY_DUE_TIME);
 
@@ -115,19 +117,28 @@ public final class JdbcClaim {
     }
 
     /**
-     * Returns the SQL condition for a task {@code t} that this node may claim. If this node ran the last attempt, the retry is
-     * reserved for other nodes for some time.
+     * Returns the SQL condition for a task {@code t} that this node may claim. The condition includes {@link Avoidance#avoids}.
+     *
+     * @param others the SQL for the result of {@link #others} for the task's name
      */
-    public static String claimable(String leftToOthersMillis) {
+    public static String claimable(String others) {
         return """
                 {waiting} AND due_at <= {now} AND NOT {outdated} AND {decryptable}
                 AND (unreadable_on IS NULL OR 0 = POSITION(
                      (SELECT i.incarnation FROM {workers} i WHERE i.cluster = {cluster} AND i.id = :worker) IN unreadable_on))
-                AND (last_node_id IS NULL OR last_node_id <> :node OR due_at <= {nowPlus 0 - %s})
+                AND (avoid_until IS NULL OR avoid_until <= {now}
+                     OR failed_on NOT LIKE :thisNode ESCAPE '!' OR failed_on LIKE %s ESCAPE '!')
+                AND (last_node_id IS NULL OR 0 = POSITION(CONCAT(',', id, ',') IN :barredIds))
                 AND node_deaths <= :maxNodeDeaths
                 AND (predecessor IS NULL
                      OR COALESCE((SELECT p.state FROM {tasks} p WHERE p.id = t.predecessor), '') <> 'RUNNING')
-                """.formatted(leftToOthersMillis);
+                """.formatted(others);
+    }
+
+    /** Returns the pattern for a task of this name that has failed on all other nodes. */
+    public static String others(ClaimRequest request, String task) {
+        return NodeList.containing(
+                Objects.requireNonNull(request.tasks().get(task)).others());
     }
 
     /** Returns the parameters of {@link #claimable} that are the same for all tasks, together with the given ones. */
@@ -135,6 +146,8 @@ public final class JdbcClaim {
         Map<String, Object> parameters = new HashMap<>(others);
         parameters.put("maxNodeDeaths", request.maxNodeDeaths());
         parameters.put("node", request.holder().nodeId());
+        parameters.put("thisNode", NodeList.containing(Set.of(request.holder().nodeId())));
+        parameters.put("barredIds", "," + String.join(",", request.barredIds()) + ",");
         parameters.put("worker", request.holder().worker());
         return parameters;
     }
@@ -252,10 +265,7 @@ public final class JdbcClaim {
             parameters.put("priority" + i, queue.priority());
             parameters.put("first" + i, from.get(i).firstAt());
             parameters.put("last" + i, from.get(i).lastAt());
-            parameters.put(
-                    "leftToOthers" + i,
-                    request.reservation(Objects.requireNonNull(request.tasks().get(queue.task())))
-                            .toMillis());
+            parameters.put("others" + i, others(request, queue.task()));
         }
         return session.query(
                 SqlSession.repeat(

@@ -8,7 +8,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.ClusterLimits;
@@ -38,7 +37,7 @@ final class LaneTasks {
 
     private static final String COLUMNS = """
             id, %s, due_at, place, predecessor, state, CASE WHEN %s THEN 1 ELSE 0 END AS claimable FROM {tasks} t
-            """.formatted(LaneTable.ID, JdbcClaim.claimable(":leftToOthers#"));
+            """.formatted(LaneTable.ID, JdbcClaim.claimable(":others#"));
 
     /** Selects the waiting tasks of a lane with a key, by due time and position. */
     static final String IN_LANE = """
@@ -198,9 +197,8 @@ final class LaneTasks {
 
     /** Adds the parameters that determine whether a task of this name is claimable. */
     private Map<String, Object> parameters(String task, Map<String, ?> others) {
-        ClaimRequest.Claimable wanted = Objects.requireNonNull(request.tasks().get(task));
         Map<String, Object> parameters = new HashMap<>(others);
-        parameters.put("leftToOthers", request.reservation(wanted).toMillis());
+        parameters.put("others", JdbcClaim.others(request, task));
         return parameters;
     }
 }

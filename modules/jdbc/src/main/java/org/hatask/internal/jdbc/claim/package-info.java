@@ -9,6 +9,8 @@
  *       the index {@code ready}, sorted by due time. Its <em>head</em> is the entry that is due first.
  *   <li>A name is <em>controlled</em> if its tasks have a key or a limit. Otherwise it is <em>plain</em>.
  *   <li>The <em>lock</em> of a name or a limit is its row in the table {@code control}. No claim waits for such a lock.
+ *   <li>A due task is <em>claimable</em> unless {@code JdbcClaim.claimable} keeps it from this node, for example because the task avoids
+ *       the nodes on which it has failed. Such a task stays in its queue, and a claim skips a limited number of them.
  *   <li>A <em>part</em> is the share of a request that one transaction claims.
  *   <li>A <em>lane</em> stands for the waiting tasks of one key in one queue. Its <em>turn</em> is the time from which a claim visits it.
  *   <li>A <em>signal</em> is a row which states that a task with a key has changed. It is unrelated to the signals between nodes.

@@ -63,7 +63,7 @@ final class PostgreSqlClaims implements ClaimStrategy {
      */
     private static final String CLAIM_FROM_HEADS = """
             , ranges AS (
-                SELECT task, (SELECT CAST(:leftToOthers AS int8[]))[number] AS left_millis, keyed, priority, r.*
+                SELECT task, (SELECT CAST(:others AS text[]))[number] AS other_nodes, keyed, priority, r.*
                 FROM heads, array_position(CAST(:tasks AS text[]), task) number, LATERAL (VALUES
                     ({overdueRank}, due_at, LEAST((SELECT CAST(:overdueBefore AS timestamptz)) - INTERVAL '1 millisecond', {now})),
                     (priority, GREATEST((SELECT CAST(:overdueBefore AS timestamptz)), due_at), {now})) r (rank, first_at, last_at)
@@ -85,7 +85,7 @@ final class PostgreSqlClaims implements ClaimStrategy {
                         WHERE w.rank = g.rank),
                     -- The ranges that may have more tasks than their first window.
                     filled AS (
-                        SELECT task, left_millis, keyed, priority, rank, first_at, last_at FROM oldest
+                        SELECT task, other_nodes, keyed, priority, rank, first_at, last_at FROM oldest
                         GROUP BY 1, 2, 3, 4, 5, 6, 7 HAVING COUNT(*) = (SELECT n FROM asked))
                     (SELECT * FROM oldest ORDER BY due_at)
                     UNION ALL (SELECT * FROM filled w, LATERAL ({range} LIMIT (SELECT {skipped}) OFFSET (SELECT n FROM asked)) r)
@@ -94,7 +94,7 @@ final class PostgreSqlClaims implements ClaimStrategy {
                 LIMIT (SELECT n FROM asked)))
             RETURNING {columns}, worker_id, running_attempt
             """.replace("{range}", RANGE)
-            .replace("{claimable}", JdbcClaim.claimable("c.left_millis"))
+            .replace("{claimable}", JdbcClaim.claimable("c.other_nodes"))
             .replace("{overdueRank}", Integer.toString(JdbcClaim.OVERDUE_RANK))
             .replace("{skipped}", Integer.toString(JdbcClaim.MAX_SKIPPED))
             .replace("{maxClaimNo}", Long.toString(TaskRows.MAX_COUNTER));
@@ -128,7 +128,6 @@ final class PostgreSqlClaims implements ClaimStrategy {
     public TaskRows claim(SqlSession session, JdbcClaim claim) throws SQLException {
         ClaimRequest request = claim.request();
         List<ClaimPositions.Start> starts = claim.starts();
-        Collection<ClaimRequest.Claimable> tasks = request.tasks().values();
         Map<String, Object> parameters = JdbcClaim.parameters(
                 request,
                 Map.of(
@@ -140,8 +139,10 @@ final class PostgreSqlClaims implements ClaimStrategy {
                         request.atMost()));
         parameters.put("tasks", request.tasks().keySet().toArray(String[]::new));
         parameters.put(
-                "leftToOthers",
-                tasks.stream().map(task -> request.reservation(task).toMillis()).toArray(Long[]::new));
+                "others",
+                request.tasks().keySet().stream()
+                        .map(task -> JdbcClaim.others(request, task))
+                        .toArray(String[]::new));
         parameters.put("attempts", newAttempts(claim, UnaryOperator.identity()));
         parameters.put("excusedAttempts", newAttempts(claim, TaskAttempt::asExcused));
         parameters.put(

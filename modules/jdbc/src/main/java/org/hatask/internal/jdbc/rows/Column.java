@@ -79,6 +79,8 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
             time("due_at", TaskRecord::dueAt),
             text("unreadable_on", Column::unreadableOn),
             number("unreadable_group", Column::unreadableGroup),
+            text("failed_on", task -> NodeList.write(task.avoidance().failedOn())),
+            time("avoid_until", task -> task.avoidance().until()),
             number("priority", task -> (long) task.flow().priority()),
             time("expires_at", TaskRecord::expiresAt),
             text("on_failure", TaskRecord::onFailure),

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import org.hatask.TaskState;
+import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.model.BatchMember;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -199,7 +200,8 @@ public final class TaskRows {
                         row.getString("predecessor")),
                 row.getString("on_failure"),
                 row.getString("failure_of"),
-                unreadableOn(row));
+                unreadableOn(row),
+                new Avoidance(NodeList.read(row.getString("failed_on")), SqlTimes.read(row, "avoid_until")));
     }
 
     public static Set<String> unreadableOn(ResultSet row) throws SQLException {

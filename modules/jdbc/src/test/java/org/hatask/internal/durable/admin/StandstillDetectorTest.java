@@ -26,6 +26,7 @@ import org.hatask.internal.durable.claim.WorkerStatus;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -125,6 +126,17 @@ class StandstillDetectorTest {
 
         run("a");
         assertThat(stalledAfter(10)).isEmpty();
+    }
+
+    @Test
+    void aLastAttemptIsReportedOnlyIfItStillWaitsAfterItsAvoidance() {
+        store.submit(List.of(TaskRecord.submitted("a", "bean.mail", "[]", now, "n1", null, Duration.ZERO, null, 2)));
+        start("a", "n1");
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        store.change("a", task -> Transitions.markFailed(task, now, failure, Duration.ZERO));
+
+        assertThat(stalledAfter(40)).isEmpty();
+        assertThat(stalledAfter(10)).containsExactly("a");
     }
 
     @Test

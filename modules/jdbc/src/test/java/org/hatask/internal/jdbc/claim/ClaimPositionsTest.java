@@ -27,11 +27,11 @@ class ClaimPositionsTest {
 
     /** Runs a claim that finds nothing, and returns its starts. */
     private List<Start> claim(String task, Duration length) {
-        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false);
+        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false);
         ClaimRequest request = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of(task, claimable),
-                Duration.ZERO,
+                Set.of(),
                 5,
                 false,
                 List.of(),

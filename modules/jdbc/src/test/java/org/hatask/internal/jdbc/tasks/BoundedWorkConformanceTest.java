@@ -355,8 +355,7 @@ abstract class BoundedWorkConformanceTest {
 
     private static List<TaskRecord> claimOrdered(TaskStore store) {
         TaskLimit limit = new TaskLimit("mail", Set.of("mail"), 0, new Rate(1000, Duration.ofSeconds(1)), true, true);
-        return store.claim(
-                new ClaimRequest(new Lease("w.1", "n1"), ALL, Duration.ZERO, 10, false, List.of(limit), null, 0));
+        return store.claim(new ClaimRequest(new Lease("w.1", "n1"), ALL, Set.of(), 10, false, List.of(limit), null, 0));
     }
 
     private void measureClaims() {

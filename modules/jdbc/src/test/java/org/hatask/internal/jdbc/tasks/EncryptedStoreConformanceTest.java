@@ -480,8 +480,8 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
         rotated.workers().register("w.1", "n1", "i1", LEASE);
         ClaimRequest inOrder = new ClaimRequest(
                 new Lease("w.1", "n1"),
-                Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true, false)),
-                Duration.ZERO,
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, true)),
+                Set.of(),
                 10,
                 false,
                 List.of(new TaskLimit("mail", Set.of("mail"), 1, null, true, true)),

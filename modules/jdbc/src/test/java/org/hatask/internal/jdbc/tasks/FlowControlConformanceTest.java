@@ -437,14 +437,18 @@ public abstract class FlowControlConformanceTest {
     void aRetryIsLeftToOtherNodes() {
         TaskRecord task = submit(1, "mail", "a", 0).get(0);
         change(failed(claimOnly(task), store.now(), THREW, Duration.ZERO));
+        store.change(
+                task.id(),
+                failed -> failed.edit(
+                        draft -> draft.avoidance = failed.avoidance().forAttemptAt(failed.dueAt(), 1, 2)));
         Map<String, ClaimRequest.Claimable> wanted =
-                Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true, false));
+                Map.of("mail", new ClaimRequest.Claimable(0, Set.of("n3"), NodeLoss.RERUN, true));
 
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n1"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
+                        new Lease("w.1", "n1"), wanted, Set.of(), 1, false, List.of(), null, Integer.MAX_VALUE)))
                 .isEmpty();
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n2"), wanted, LEASE, 1, false, List.of(), null, Integer.MAX_VALUE)))
+                        new Lease("w.1", "n2"), wanted, Set.of(), 1, false, List.of(), null, Integer.MAX_VALUE)))
                 .hasSize(1);
     }
 
@@ -683,17 +687,10 @@ public abstract class FlowControlConformanceTest {
         Map<String, ClaimRequest.Claimable> wanted = new HashMap<>();
         for (String name : names) {
             boolean keyed = MAIL_AND_BILL.contains(name);
-            wanted.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, keyed, false));
+            wanted.put(name, new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, keyed));
         }
         return new ClaimRequest(
-                new Lease(worker, "n1"),
-                wanted,
-                Duration.ZERO,
-                atMost,
-                false,
-                limits,
-                overdueBefore,
-                Integer.MAX_VALUE);
+                new Lease(worker, "n1"), wanted, Set.of(), atMost, false, limits, overdueBefore, Integer.MAX_VALUE);
     }
 
     private List<TaskRecord> claim(int atMost) {

@@ -509,11 +509,11 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     private static ClaimRequest request(TaskLimit... limits) {
-        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false);
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false);
         return new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of("mail", wanted, "bill", wanted, "plain", wanted),
-                Duration.ZERO,
+                Set.of(),
                 10,
                 false,
                 List.of(limits),

@@ -982,8 +982,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     store.submit(some);
                     submitted += 10;
                 }
-                List<TaskRecord> running = store.claim(
-                        new ClaimRequest(me, ALL, Duration.ZERO, 7, false, List.of(), null, Integer.MAX_VALUE));
+                List<TaskRecord> running =
+                        store.claim(new ClaimRequest(me, ALL, Set.of(), 7, false, List.of(), null, Integer.MAX_VALUE));
                 running.forEach(task -> assertThat(started.add(task.id())).isTrue());
                 List<TaskRecord> done = running.stream()
                         .map(task -> Transitions.markSucceeded(task, store.now(), "1"))

@@ -34,6 +34,8 @@ abstract class TamperingConformanceTest {
             "due_at",
             "unreadable_on",
             "unreadable_group",
+            "failed_on",
+            "avoid_until",
             "priority",
             "key_hash",
             "place",

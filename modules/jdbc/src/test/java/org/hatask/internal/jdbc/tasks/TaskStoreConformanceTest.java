@@ -71,7 +71,7 @@ public abstract class TaskStoreConformanceTest {
 
     static final Duration LEASE = Duration.ofSeconds(60);
 
-    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false, false);
+    static final ClaimRequest.Claimable WANTED = new ClaimRequest.Claimable(7, Set.of(), NodeLoss.RERUN, false);
     static final Map<String, ClaimRequest.Claimable> ALL = Map.of("mail", WANTED, "bill", WANTED);
 
     private TaskStore store;
@@ -403,8 +403,8 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         TaskRecord claimed = store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"),
-                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false, false)),
-                        Duration.ZERO,
+                        Map.of("mail", new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false)),
+                        Set.of(),
                         1,
                         false,
                         List.of(),
@@ -527,8 +527,7 @@ public abstract class TaskStoreConformanceTest {
             submit(task("mail").build(store).edit(draft -> draft.nodeDeaths = deaths));
         }
 
-        assertThat(store.claim(
-                        new ClaimRequest(new Lease("w.1", "n1"), ALL, Duration.ZERO, 9, false, List.of(), null, 1)))
+        assertThat(store.claim(new ClaimRequest(new Lease("w.1", "n1"), ALL, Set.of(), 9, false, List.of(), null, 1)))
                 .extracting(TaskRecord::nodeDeaths)
                 .containsExactly(1);
     }
@@ -737,54 +736,91 @@ public abstract class TaskStoreConformanceTest {
         assertThat(exactTime()).isAfterOrEqualTo(waiting.dueAt());
     }
 
-    @Test
-    void aFailedTaskIsReservedForOtherNodesAtFirst() {
-        register("w.1");
-        register("w.2");
-        TaskRecord running = change(submit(task("mail").maxAttempts(3).build(store))
-                .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
+    private List<String> claimAs(String node, String... others) {
+        ClaimRequest.Claimable wanted = new ClaimRequest.Claimable(0, Set.of(others), NodeLoss.RERUN, false);
+        return claimIds(new ClaimRequest(
+                new Lease("w.1", node),
+                Map.of("mail", wanted),
+                Set.of(),
+                1,
+                false,
+                List.of(),
+                null,
+                Integer.MAX_VALUE));
+    }
+
+    /** Returns a due task that has failed on each of the nodes, and has one attempt left. */
+    private TaskRecord failedOn(Instant time, String... nodes) {
+        TaskRecord task = task("mail").maxAttempts(nodes.length + 1).build(store);
         TaskFailure why = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
-        change(failed(running, store.now(), why, Duration.ZERO));
-        assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n1"),
-                        Map.of("mail", wantedBy("n2")),
-                        Duration.ofHours(1),
-                        10,
-                        false,
-                        List.of(),
-                        null,
-                        Integer.MAX_VALUE)))
-                .isEmpty();
-        assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.2", "n2"),
-                        Map.of("mail", wantedBy("n1")),
-                        Duration.ofHours(1),
-                        10,
-                        false,
-                        List.of(),
-                        null,
-                        Integer.MAX_VALUE)))
-                .hasSize(1);
+        for (String node : nodes) {
+            task = Transitions.markFailed(
+                    task.claimedBy(new Lease("w.1", node), time, 0, NodeLoss.RERUN), time, why, Duration.ZERO);
+        }
+        return task;
     }
 
     @Test
-    void aFailedTaskIsNotReservedForNodesThatCannotExecuteIt() {
+    void aTaskAvoidsTheNodesOnWhichItHasFailedUntilItHasFailedOnAll() {
+        register("w.1");
+        String id = submit(failedOn(store.now().minusSeconds(1), "n-3", "n1", "n22"))
+                .id();
+
+        assertThat(claimAs("n1", "n22", "n2")).isEmpty();
+        assertThat(claimAs("n22", "n1", "n_3")).isEmpty();
+        assertThat(claimAs("n1", "n22", "n-3")).containsExactly(id);
+
+        id = submit(failedOn(store.now().minusSeconds(1), "n1", "n22")).id();
+        assertThat(claimAs("n2", "n1", "n22", "n3")).containsExactly(id);
+    }
+
+    @Test
+    void theAvoidanceEndsAfterItsTimeOrWithRunNowAndBlocksNoOtherTask() {
+        register("w.1");
+        List<TaskRecord> avoiding = Stream.generate(() -> failedOn(store.now().minusSeconds(2), "n1"))
+                .limit(320)
+                .toList();
+        store.submit(avoiding);
+        String old = submit(failedOn(store.now().minusSeconds(46), "n1")).id();
+        String fresh = submitDue("mail", 0, 0, null);
+
+        assertThat(claimAs("n1", "n2")).containsExactly(old);
+        Awaitility.await().untilAsserted(() -> assertThat(claimAs("n1", "n2")).containsExactly(fresh));
+        assertThat(claimAs("n1", "n2")).isEmpty();
+
+        store.change(avoiding.get(0).id(), task -> Transitions.runNow(task, store.now()));
+        assertThat(claimAs("n1", "n2")).containsExactly(avoiding.get(0).id());
+    }
+
+    @Test
+    void aBarredTaskIsNotClaimed() {
+        register("w.1");
+        String barred = submit(failedOn(store.now().minusSeconds(60), "n1")).id();
+        String other = submit(failedOn(store.now().minusSeconds(50), "n1")).id();
+
+        assertThat(claimIds(new ClaimRequest(
+                        new Lease("w.1", "n1"),
+                        ALL,
+                        Set.of("x", barred),
+                        9,
+                        false,
+                        List.of(),
+                        null,
+                        Integer.MAX_VALUE)))
+                .containsExactly(other);
+    }
+
+    @Test
+    void aFailedTaskDoesNotWaitForNodesThatCannotExecuteIt() {
         register("w.1");
         for (String name : List.of("mail", "bill")) {
-            TaskRecord running = change(submit(task(name).maxAttempts(3).build(store))
+            TaskRecord running = change(submit(task(name).maxAttempts(2).build(store))
                     .claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN));
             change(failed(running, store.now(), new TaskFailure(TaskFailure.Kind.THREW, "no", null), Duration.ZERO));
         }
         Map<String, ClaimRequest.Claimable> wanted = Map.of("mail", wantedBy("n2"), "bill", WANTED);
         assertThat(store.claim(new ClaimRequest(
-                        new Lease("w.1", "n1"),
-                        wanted,
-                        Duration.ofHours(1),
-                        10,
-                        false,
-                        List.of(),
-                        null,
-                        Integer.MAX_VALUE)))
+                        new Lease("w.1", "n1"), wanted, Set.of(), 10, false, List.of(), null, Integer.MAX_VALUE)))
                 .extracting(TaskRecord::task)
                 .containsExactly("bill");
     }
@@ -1108,7 +1144,7 @@ public abstract class TaskStoreConformanceTest {
         ClaimRequest two = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 ALL,
-                Duration.ZERO,
+                Set.of(),
                 2,
                 false,
                 List.of(),
@@ -1333,12 +1369,12 @@ public abstract class TaskStoreConformanceTest {
 
     /** Describes a task that another node may also execute. */
     private static ClaimRequest.Claimable wantedBy(String other) {
-        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN, false, false);
+        return new ClaimRequest.Claimable(7, Set.of(other), NodeLoss.RERUN, false);
     }
 
     static ClaimRequest request(String worker, Map<String, ClaimRequest.Claimable> tasks, int atMost) {
         return new ClaimRequest(
-                new Lease(worker, "n1"), tasks, Duration.ZERO, atMost, false, List.of(), null, Integer.MAX_VALUE);
+                new Lease(worker, "n1"), tasks, Set.of(), atMost, false, List.of(), null, Integer.MAX_VALUE);
     }
 
     private List<String> pages(@Nullable String task, Set<TaskState> states, int size) {
@@ -1471,7 +1507,7 @@ public abstract class TaskStoreConformanceTest {
         assertThat(store.claim(new ClaimRequest(
                         new Lease("w.1", "n1"),
                         Map.of("mail", WANTED),
-                        Duration.ZERO,
+                        Set.of(),
                         9,
                         false,
                         List.of(),
@@ -1486,14 +1522,7 @@ public abstract class TaskStoreConformanceTest {
         register("w.1");
         submit(task("mail").build(store));
         ClaimRequest inAdvance = new ClaimRequest(
-                new Lease("w.1", "n1"),
-                Map.of("mail", WANTED),
-                Duration.ZERO,
-                9,
-                true,
-                List.of(),
-                null,
-                Integer.MAX_VALUE);
+                new Lease("w.1", "n1"), Map.of("mail", WANTED), Set.of(), 9, true, List.of(), null, Integer.MAX_VALUE);
 
         for (int claimNo = 1; claimNo <= 3; claimNo++) {
             TaskRecord claimed = store.claim(inAdvance).get(0);

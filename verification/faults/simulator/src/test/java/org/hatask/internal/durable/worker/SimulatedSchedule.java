@@ -248,9 +248,8 @@ public final class SimulatedSchedule {
                     new Lease(worker, view.self().id()),
                     job.names().stream()
                             .collect(Collectors.toMap(
-                                    name -> name,
-                                    name -> new ClaimRequest.Claimable(0, others, onNodeLoss, false, false))),
-                    Duration.ofSeconds(1),
+                                    name -> name, name -> new ClaimRequest.Claimable(0, others, onNodeLoss, false))),
+                    Set.of(),
                     1,
                     false,
                     List.of(),

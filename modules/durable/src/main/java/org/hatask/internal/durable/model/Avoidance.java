@@ -1,0 +1,70 @@
+package org.hatask.internal.durable.model;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps the next attempt of a task away from the nodes on which the task has failed, for a short time after the task is due. The wait is
+ * limited, because the other nodes may be busy or unable to claim. ADR 0058 gives the reasons.
+ *
+ * @param failedOn the nodes on which an attempt has failed or timed out
+ * @param until the time from which these nodes may start the next attempt too; null if the task does not wait for other nodes
+ */
+public record Avoidance(Set<String> failedOn, @Nullable Instant until) {
+
+    public static final Avoidance NONE = new Avoidance(Set.of(), null);
+
+    /** Bounds {@link #failedOn}, to which each deployment may add new ids. */
+    public static final int MAX_NODES = 10;
+
+    public static final Duration WAIT_OF_LAST_ATTEMPT = Duration.ofSeconds(45);
+
+    private static final Duration USUAL_WAIT = Duration.ofSeconds(2);
+
+    public Avoidance {
+        failedOn = Set.copyOf(failedOn);
+        until = until == null ? null : StoredTimes.normalize(until);
+    }
+
+    /** Adds a node. A full set starts again, which drops the nodes that have left. */
+    public Avoidance afterFailureOn(String node) {
+        Set<String> nodes = new HashSet<>(failedOn);
+        nodes.add(node);
+        return new Avoidance(nodes.size() > MAX_NODES ? Set.of(node) : nodes, until);
+    }
+
+    /** Starts the wait of the attempt that is due at this time. */
+    public Avoidance forAttemptAt(Instant dueAt, int failures, int maxAttempts) {
+        Duration wait = failures + 1 >= maxAttempts ? WAIT_OF_LAST_ATTEMPT : USUAL_WAIT;
+        return failedOn.isEmpty()
+                ? NONE
+                : new Avoidance(failedOn, StoredTimes.earlier(dueAt.plus(wait), StoredTimes.NEVER));
+    }
+
+    /** Leaves at most the usual wait to an attempt whose due time was moved. */
+    Avoidance movedTo(Instant dueAt) {
+        return until == null ? this : new Avoidance(failedOn, StoredTimes.earlier(until, dueAt.plus(USUAL_WAIT)));
+    }
+
+    /** Ends the wait of the next attempt. Later attempts avoid the nodes again. */
+    Avoidance ended() {
+        return new Avoidance(failedOn, null);
+    }
+
+    public boolean lastsAt(Instant time) {
+        return until != null && time.isBefore(until);
+    }
+
+    /**
+     * Returns whether the node must leave the task to the others. The claim of a task store has the same rule in SQL.
+     *
+     * @param others the other nodes that could run the task
+     */
+    public boolean avoids(String node, Collection<String> others, Instant now) {
+        return lastsAt(now) && failedOn.contains(node) && !failedOn.containsAll(others);
+    }
+}

@@ -1,0 +1,84 @@
+package org.hatask.internal.durable.model;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import org.hatask.NodeLoss;
+import org.junit.jupiter.api.Test;
+
+class AvoidanceTest {
+
+    private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
+    private static final TaskFailure THREW = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+
+    private static TaskRecord task(int maxAttempts) {
+        return TaskRecord.submitted("a", "mail", "[]", NOW, "n1", null, Duration.ZERO, null, maxAttempts);
+    }
+
+    private static TaskRecord start(TaskRecord task, String node) {
+        return task.claimedBy(new Lease("w." + node, node), NOW, 0, NodeLoss.RERUN);
+    }
+
+    private static TaskRecord fail(TaskRecord task, String node) {
+        return Transitions.markFailed(start(task, node), NOW, THREW, Duration.ofSeconds(10));
+    }
+
+    private static Avoidance avoiding(int seconds, String... nodes) {
+        return new Avoidance(Set.of(nodes), NOW.plusSeconds(seconds));
+    }
+
+    @Test
+    void onlyTheLastAttemptWaitsLong() {
+        TaskRecord second = fail(task(3), "n1");
+
+        assertThat(second.avoidance()).isEqualTo(avoiding(12, "n1"));
+        assertThat(fail(second, "n2").avoidance()).isEqualTo(avoiding(55, "n1", "n2"));
+    }
+
+    @Test
+    void aSnoozeOrAnInterruptionChangesNoNodeAndAReleaseNoTime() {
+        TaskRecord running = start(fail(task(3), "n1"), "n2");
+
+        assertThat(Transitions.snooze(running, NOW, Duration.ofSeconds(60), "later")
+                        .avoidance())
+                .isEqualTo(avoiding(62, "n1"));
+        assertThat(Transitions.markInterrupted(running, NOW, "Stopped.").avoidance())
+                .isEqualTo(avoiding(2, "n1"));
+        assertThat(Transitions.release(running, NOW.plusSeconds(60)).avoidance())
+                .isEqualTo(avoiding(12, "n1"));
+    }
+
+    @Test
+    void runNowShortensTheWaitOfAFutureAttemptAndEndsThatOfADueOne() {
+        TaskRecord due = Transitions.runNow(fail(task(2), "n1"), NOW);
+        assertThat(due.avoidance()).isEqualTo(avoiding(2, "n1"));
+
+        TaskRecord ended = Transitions.runNow(due, NOW.plusSeconds(1));
+        assertThat(ended.avoidance()).isEqualTo(new Avoidance(Set.of("n1"), null));
+        assertThat(ended.dueAt()).isEqualTo(NOW);
+        assertThat(ended.allowsRunNow(NOW.plusSeconds(1))).isFalse();
+    }
+
+    @Test
+    void aTaskThatHasFailedOnAllNodesAvoidsNoneUntilANewNodeJoins() {
+        Avoidance avoidance = avoiding(2, "n1", "n2");
+
+        assertThat(avoidance.avoids("n1", List.of("n2"), NOW)).isFalse();
+        assertThat(avoidance.avoids("n1", List.of("n2", "n3"), NOW)).isTrue();
+        assertThat(avoidance.avoids("n3", List.of("n1", "n4"), NOW)).isFalse();
+        assertThat(avoidance.avoids("n1", List.of("n3"), NOW.plusSeconds(2))).isFalse();
+    }
+
+    @Test
+    void theNodesOfManyDeploymentsDoNotPileUp() {
+        TaskRecord task = task(100);
+        for (int i = 1; i <= 12; i++) {
+            task = fail(task, "pod-" + i);
+        }
+
+        assertThat(task.avoidance().failedOn()).containsExactlyInAnyOrder("pod-11", "pod-12");
+    }
+}
