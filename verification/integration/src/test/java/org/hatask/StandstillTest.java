@@ -157,6 +157,22 @@ class StandstillTest {
     }
 
     @Test
+    @Proof
+    void outcomesThatTheStoreRejectsAreAnOutage() {
+        cluster.add("n1", "ha.task-store.type=jdbc", "spring.profiles.active=durable");
+        new JdbcTemplate(cluster.node("n1").bean(DataSource.class))
+                .execute("ALTER TABLE ha_task_history RENAME COLUMN result TO renamed");
+        cluster.node("n1").bean(Jobs.class).mail();
+
+        await().atMost(GENEROUS).untilAsserted(() -> {
+            HaReport.ClusterStatus status =
+                    cluster.node("n1").bean(HaEndpoint.class).report().status();
+            assertConcern(status, "cannot store the outcomes of durable tasks");
+            assertThat(status.canRun()).containsEntry(TaskCategory.DURABLE, false);
+        });
+    }
+
+    @Test
     @Extended
     void aMasterTaskAndAScheduleWithoutStoreThatKeepFailingAreReportedUntilTheySucceed() {
         startTwoNodes("spring.profiles.active=failing");

@@ -11,11 +11,11 @@ import org.hatask.internal.durable.admin.DurableStatus;
 import org.hatask.internal.durable.admin.StalledSchedule;
 import org.hatask.internal.durable.admin.Standstill;
 import org.hatask.internal.durable.admin.TaskFailures;
-import org.hatask.internal.durable.claim.WorkerStatus;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.worker.StoreFailure;
 import org.hatask.internal.durable.worker.TaskStoreOutage;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
@@ -69,7 +69,7 @@ record DurableConcerns(StatusInput input, Concerns concerns) {
         if (storeIsSilent) {
             return;
         }
-        WorkerStatus.ClaimFailure failure = standstill.claimFailure();
+        StoreFailure failure = standstill.claimFailure();
         String claimError =
                 failure == null ? "" : ". Claims fail: " + OneLine.of(failure.error(), Concerns.MAX_ERROR_LENGTH);
         String remedy =
@@ -81,6 +81,18 @@ record DurableConcerns(StatusInput input, Concerns concerns) {
             concerns.add(Concerns.critical(
                     Runbook.TASKS_STALLED, null, "No durable task starts" + claimError, failure.since(), remedy));
         }
+        Severity severity = standstill.total() ? Severity.CRITICAL : Severity.WARNING;
+        StoreFailure writeFailure = standstill.writeFailure();
+        if (writeFailure != null) {
+            concerns.add(new Concern(
+                    severity,
+                    input.self().id(),
+                    "cannot store the outcomes of durable tasks: "
+                            + OneLine.of(writeFailure.error(), Concerns.MAX_ERROR_LENGTH),
+                    writeFailure.since(),
+                    remedy,
+                    Runbook.TASKS_STALLED.anchor()));
+        }
         for (Standstill.StalledTasks tasks : standstill.tasks()) {
             TaskRecord first = tasks.first();
             String error = first.lastError();
@@ -91,7 +103,7 @@ record DurableConcerns(StatusInput input, Concerns concerns) {
                         case UNKNOWN -> "";
                     };
             concerns.add(new Concern(
-                    standstill.total() ? Severity.CRITICAL : Severity.WARNING,
+                    severity,
                     null,
                     "Task " + first.task() + " stands still; due and waiting: " + TaskCounts.format(tasks.count())
                             + claimError

@@ -2,7 +2,6 @@ package org.hatask.internal.durable;
 
 import java.time.Clock;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -251,7 +250,7 @@ final class DurableRuntime {
                     new StandstillDetector.Backlog(waiting, backlog.blockedNames(), haltedNames), worker.status());
         } catch (RuntimeException e) {
             if (storeMonitor.outage() == null) {
-                standstills.onUnreadableBacklog(worker.status(), Instant.now());
+                standstills.onUnreadableBacklog(worker.status());
             } else {
                 standstills.reset(); // The outage has a concern of its own.
             }

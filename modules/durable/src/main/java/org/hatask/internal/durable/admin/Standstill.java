@@ -2,21 +2,26 @@ package org.hatask.internal.durable.admin;
 
 import java.time.Duration;
 import java.util.List;
-import org.hatask.internal.durable.claim.WorkerStatus;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.worker.StoreFailure;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The due tasks that nothing starts, although the user has given no reason to wait.
+ * The due tasks that nothing starts or finishes, although the user has given no reason to wait.
  *
  * @param tasks one entry for each name that stands still; may be empty if the tasks cannot even be read
  * @param total whether no stored task can start
  * @param claimFailure null unless this node's last claim has failed
+ * @param writeFailure null unless this node has been unable to store outcomes for {@link #PATIENCE}
  */
-public record Standstill(List<StalledTasks> tasks, boolean total, WorkerStatus.@Nullable ClaimFailure claimFailure) {
+public record Standstill(
+        List<StalledTasks> tasks,
+        boolean total,
+        @Nullable StoreFailure claimFailure,
+        @Nullable StoreFailure writeFailure) {
 
-    public static final Standstill NONE = new Standstill(List.of(), false, null);
+    public static final Standstill NONE = new Standstill(List.of(), false, null, null);
 
     /** How long due work may stand still before the status reports it. With the interval of the checks, this is less than a minute. */
     public static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -33,7 +38,7 @@ public record Standstill(List<StalledTasks> tasks, boolean total, WorkerStatus.@
     public enum Cause {
         /** No available member may run the tasks. */
         NO_NODE,
-        /** Methods on this node hold slots of the name after their timeout. */
+        /** Attempts hold slots of the name after their timeout. */
         OVERDUE_SLOTS,
         UNKNOWN
     }

@@ -24,8 +24,10 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.WaitingTasks;
 import org.hatask.internal.durable.worker.EligibleNodes;
+import org.hatask.internal.durable.worker.StoreFailure;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds due tasks that nothing starts, whatever the cause. Each check reads the first due task of each name. The name <em>stands still</em>
@@ -87,7 +89,8 @@ public final class StandstillDetector {
                 .sorted()
                 .flatMap(name -> store.firstDue(name).stream())
                 .toList();
-        if (firstTasks.isEmpty()) {
+        StoreFailure writeFailure = ifLasting(worker.writeFailure());
+        if (firstTasks.isEmpty() && writeFailure == null) {
             reset();
             return;
         }
@@ -111,14 +114,16 @@ public final class StandstillDetector {
             if (!first.avoidance().lastsAt(now.minus(TIME_TO_CLAIM)) && standsStill(first, taskLimits, since, now)) {
                 Standstill.Cause cause = nodes.isEmpty()
                         ? Standstill.Cause.NO_NODE
-                        : worker.namesWithOverdueSlot().contains(task.name())
-                                ? Standstill.Cause.OVERDUE_SLOTS
-                                : Standstill.Cause.UNKNOWN;
+                        : reasons.hasOverdueAttempt(task) ? Standstill.Cause.OVERDUE_SLOTS : Standstill.Cause.UNKNOWN;
                 stalled.add(new Standstill.StalledTasks(dueCounts.getOrDefault(first.task(), 1L), first, cause));
             }
         }
         waitsByName = stillWaiting;
-        standstill = new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure());
+        standstill = new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure(), writeFailure);
+    }
+
+    private static @Nullable StoreFailure ifLasting(@Nullable StoreFailure failure) {
+        return failure != null && failure.hasLasted(Standstill.PATIENCE) ? failure : null;
     }
 
     /** While claims fail, another first task shows no progress, because its predecessor may have expired or been cancelled. */
@@ -140,10 +145,9 @@ public final class StandstillDetector {
     }
 
     /** Reports a total standstill if the tasks cannot be read, and claims have failed for long. */
-    public void onUnreadableBacklog(WorkerStatus worker, Instant now) {
-        WorkerStatus.ClaimFailure failure = worker.claimFailure();
-        if (failure != null && !failure.since().plus(Standstill.PATIENCE).isAfter(now)) {
-            standstill = new Standstill(List.of(), true, failure);
+    public void onUnreadableBacklog(WorkerStatus worker) {
+        if (ifLasting(worker.claimFailure()) != null) {
+            standstill = new Standstill(List.of(), true, worker.claimFailure(), ifLasting(worker.writeFailure()));
         }
     }
 
@@ -169,7 +173,7 @@ public final class StandstillDetector {
         return !since.isAfter(threshold) && !progress.hasProgressAfter(threshold, takingTurns);
     }
 
-    /** Assumes a common cause if claims fail, or if two names stand still without a known cause of their own. */
+    /** Assumes a common cause if claims or writes fail, or if two names stand still without a known cause of their own. */
     private boolean isTotal(List<Standstill.StalledTasks> stalled, WorkerStatus worker, Instant now) {
         List<String> names = registry.all().stream()
                 .filter(TaskDefinition::isStored)
@@ -180,8 +184,7 @@ public final class StandstillDetector {
                 .count();
         boolean concernsAllNames =
                 stalled.size() >= names.size() || unexplained >= (worker.claimFailure() != null ? 1 : 2);
-        return !stalled.isEmpty()
-                && concernsAllNames
+        return ((!stalled.isEmpty() && concernsAllNames) || ifLasting(worker.writeFailure()) != null)
                 && !progress.hasProgressAfter(now.minus(Standstill.PATIENCE), names);
     }
 }

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.claim.WorkerStatus;
 import org.hatask.internal.durable.model.TaskCounts;
@@ -23,6 +24,8 @@ final class WaitReasons {
     /** The attempts that run within their timeout. */
     private final List<TaskRecord> running;
 
+    private final List<TaskRecord> overdue;
+
     /** @param firstPage one page of the running tasks */
     WaitReasons(
             TaskRegistry registry,
@@ -34,13 +37,21 @@ final class WaitReasons {
         this.backlog = backlog;
         this.worker = worker;
         hasAllRunning = firstPage.size() < TaskQuery.MAX;
-        running = firstPage.stream()
-                .filter(attempt -> registry.find(attempt.task())
-                        .filter(task -> attempt.startedAt()
-                                .plus(task.runLimits().timeout())
-                                .isBefore(now))
-                        .isEmpty())
-                .toList();
+        running = firstPage.stream().filter(attempt -> !isOverdue(attempt, now)).toList();
+        overdue = firstPage.stream().filter(attempt -> isOverdue(attempt, now)).toList();
+    }
+
+    private boolean isOverdue(TaskRecord attempt, Instant now) {
+        return registry.find(attempt.task())
+                .filter(task ->
+                        attempt.startedAt().plus(task.runLimits().timeout()).isBefore(now))
+                .isPresent();
+    }
+
+    /** Returns whether an attempt of the task still holds a slot of this node, or a place in a limit, after its timeout. */
+    boolean hasOverdueAttempt(TaskDefinition task) {
+        return worker.namesWithOverdueSlot().contains(task.name())
+                || overdue.stream().anyMatch(attempt -> task.names().contains(attempt.task()));
     }
 
     /**

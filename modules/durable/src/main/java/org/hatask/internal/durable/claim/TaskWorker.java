@@ -5,7 +5,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -39,6 +38,7 @@ import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.ClaimedTasks;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.PeriodicJob;
+import org.hatask.internal.durable.worker.StoreFailure;
 import org.hatask.internal.durable.worker.TaskChanges;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
 import org.hatask.internal.durable.worker.TaskSupervisor;
@@ -104,7 +104,7 @@ public final class TaskWorker {
     private final PeriodicJob shutdownJob;
     private final AtomicBoolean finished = new AtomicBoolean();
 
-    private volatile WorkerStatus.@Nullable ClaimFailure claimFailure;
+    private volatile @Nullable StoreFailure claimFailure;
 
     /** Owned by the poller's thread. */
     private int roundsToSkip;
@@ -195,7 +195,7 @@ public final class TaskWorker {
                 .map(TaskDefinition::name)
                 .filter(this::hasSlot)
                 .collect(Collectors.toSet());
-        return new WorkerStatus(namesWithFreeSlot, claimedTasks.overdueNames(), claimFailure);
+        return new WorkerStatus(namesWithFreeSlot, claimedTasks.overdueNames(), claimFailure, runner.writeFailure());
     }
 
     /** Returns whether this node claims the tasks with this name or former name when it has a free slot. */
@@ -279,10 +279,7 @@ public final class TaskWorker {
             }
             claimFailure = null;
         } catch (RuntimeException e) {
-            WorkerStatus.ClaimFailure earlier = claimFailure;
-            claimFailure = new WorkerStatus.ClaimFailure(
-                    earlier == null ? Instant.now() : earlier.since(),
-                    Objects.requireNonNullElse(e.getMessage(), e.toString()));
+            claimFailure = StoreFailure.after(claimFailure, e, Instant.now());
             reconciler.requireConfirmation();
             roundsToSkip = 0; // The store may still be executing the claim.
             throw e;

@@ -405,6 +405,11 @@ public final class AttemptRunner {
         return supersededOutcomes.sum();
     }
 
+    /** Returns null unless the last write of outcomes has failed. */
+    public @Nullable StoreFailure writeFailure() {
+        return changeWriter.failure();
+    }
+
     public FailuresAfterCommit failuresAfterCommit() {
         return failuresAfterCommit;
     }

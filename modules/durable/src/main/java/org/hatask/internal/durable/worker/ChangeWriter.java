@@ -1,6 +1,7 @@
 package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -81,6 +82,8 @@ final class ChangeWriter implements AutoCloseable {
     /** The delay before the next write; zero if the last write succeeded. */
     private long backoffMillis;
 
+    private volatile @Nullable StoreFailure failure;
+
     private static final class PendingChange {
 
         private final ClaimedTask claimed;
@@ -139,6 +142,12 @@ final class ChangeWriter implements AutoCloseable {
         return add(new PendingChange(claimed, UnaryOperator.identity(), entry));
     }
 
+    /** Returns null unless the last write has failed and will be repeated. Any thread may call this method. */
+    @Nullable
+    StoreFailure failure() {
+        return failure;
+    }
+
     private CompletableFuture<WriteResult> add(PendingChange change) {
         pendingChanges.add(change);
         wakeUps.release();
@@ -185,6 +194,7 @@ final class ChangeWriter implements AutoCloseable {
             write(batch);
             if (backoffMillis > 0) {
                 backoffMillis = 0;
+                failure = null;
                 log.info("Writes of durable tasks to the task store succeed again");
             }
             return;
@@ -195,6 +205,7 @@ final class ChangeWriter implements AutoCloseable {
                         pendingChanges.size(),
                         e.getMessage());
             }
+            failure = StoreFailure.after(failure, e, Instant.now());
             backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(MIN_BACKOFF_MILLIS, backoffMillis * 2));
         }
         wakeUps.drainPermits();

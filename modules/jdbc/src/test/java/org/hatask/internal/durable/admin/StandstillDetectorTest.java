@@ -31,6 +31,7 @@ import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.worker.StoreFailure;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.Verdict;
 import org.junit.jupiter.api.Test;
@@ -73,7 +74,7 @@ class StandstillDetectorTest {
             cluster::view,
             new Verdict(cluster::view, new FakeHealthGate(), System::nanoTime),
             new ClusterLimits(store, registry, cluster::view, () -> {}));
-    private WorkerStatus worker = new WorkerStatus(Set.of(), Set.of(), null);
+    private WorkerStatus worker = new WorkerStatus(Set.of(), Set.of(), null, null);
     private Set<String> paused = Set.of();
 
     StandstillDetectorTest() {
@@ -111,7 +112,7 @@ class StandstillDetectorTest {
     }
 
     private void failClaims() {
-        worker = new WorkerStatus(Set.of(), Set.of(), new WorkerStatus.ClaimFailure(now, "rejected"));
+        worker = new WorkerStatus(Set.of(), Set.of(), new StoreFailure(now, now, "rejected"), null);
     }
 
     @Test
@@ -169,13 +170,22 @@ class StandstillDetectorTest {
 
     @Test
     void aBacklogThatCannotBeReadIsATotalStandstillOnceClaimsHaveFailedForLong() {
-        detector.onUnreadableBacklog(worker, now);
         failClaims();
-        detector.onUnreadableBacklog(worker, now.plusSeconds(29));
+        detector.onUnreadableBacklog(worker);
         assertThat(detector.standstill().total()).isFalse();
 
-        detector.onUnreadableBacklog(worker, now.plusSeconds(30));
+        StoreFailure lasting = new StoreFailure(now, now.plusSeconds(30), "rejected");
+        detector.onUnreadableBacklog(new WorkerStatus(Set.of(), Set.of(), lasting, null));
 
+        assertThat(detector.standstill().total()).isTrue();
+    }
+
+    @Test
+    void outcomesThatCannotBeStoredAreATotalStandstillAlsoWithoutADueTask() {
+        worker = new WorkerStatus(Set.of(), Set.of(), null, new StoreFailure(now, now.plusSeconds(30), "rejected"));
+
+        assertThat(stalledAfter(10)).isEmpty();
+        assertThat(detector.standstill().writeFailure()).isEqualTo(worker.writeFailure());
         assertThat(detector.standstill().total()).isTrue();
     }
 
@@ -197,9 +207,9 @@ class StandstillDetectorTest {
         start("y", "n2");
         assertThat(stalledAfter(60)).isEmpty();
 
-        worker = new WorkerStatus(Set.of(), Set.of("bean.mail"), null);
+        worker = new WorkerStatus(Set.of(), Set.of("bean.mail"), null, null);
         assertThat(stalledAfter(40)).containsExactly("a");
-        worker = new WorkerStatus(Set.of("bean.mail"), Set.of(), null);
+        worker = new WorkerStatus(Set.of("bean.mail"), Set.of(), null, null);
         assertThat(stalledAfter(10)).containsExactly("a");
     }
 
