@@ -82,6 +82,10 @@ final class NamedProperties implements TaskProperties {
 
         /** Returns the configured entries, and checks that each variable applies to exactly one of the names. */
         Map<String, T> readAll(Collection<String> names) {
+            sources()
+                    .filter(Variable::isEnvironment)
+                    .flatMap(Variable::allIn)
+                    .forEach(variable -> variable.warnIfUnknownSetting(prefix, names));
             Map<String, T> entries = new HashMap<>(bound);
             variables.forEach((variable, meaning) -> {
                 List<String> meant =

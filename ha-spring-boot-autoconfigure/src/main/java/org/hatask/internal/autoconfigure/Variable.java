@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -79,16 +80,35 @@ record Variable(ConfigurationPropertySource source, ConfigurationPropertyName na
     /** Logs a warning if the name is that of no property, but differs from one in only a few letters. */
     void warnIfMisspelt() {
         if (meaning().isEmpty()) {
-            candidates()
-                    .filter(meaning -> distanceTo(meaning)
-                            <= Math.max(2, letters(meaning.pattern()).length() / 6))
-                    .min(Comparator.comparingInt(this::distanceTo))
+            similarProperty()
                     .ifPresent(similar -> log.warn(
                             "The {} has no effect, although its name is similar to that of the property {}."
                                     + " Correct the name if it is meant for HA Task",
                             this,
                             similar.property()));
         }
+    }
+
+    /** Logs a warning if the name continues that of a task or limit with no property, unless {@link #warnIfMisspelt} does. */
+    void warnIfUnknownSetting(String prefix, Collection<String> names) {
+        List<String> settings = candidates()
+                .filter(meaning -> meaning.pattern().startsWith(prefix + ".")
+                        && name.chop(2).toString().equals(prefix)
+                        && names.stream().map(Variable::letters).anyMatch(letters(meaning.key())::equals))
+                .map(meaning -> meaning.pattern().substring((prefix + ".*.").length()))
+                .distinct()
+                .toList();
+        if (!settings.isEmpty() && similarProperty().isEmpty()) {
+            log.warn("The {} has no effect, because it ends with none of {}. Correct or remove it", this, settings);
+        }
+    }
+
+    /** Returns the property with the same or nearly the same name. */
+    private Optional<Meaning> similarProperty() {
+        return candidates()
+                .filter(meaning -> distanceTo(meaning)
+                        <= Math.max(2, letters(meaning.pattern()).length() / 6))
+                .min(Comparator.comparingInt(this::distanceTo));
     }
 
     /** Returns the elements of the name, without the index of a list element. */

@@ -109,6 +109,22 @@ class EnvironmentVariablesTest {
     }
 
     @Test
+    void anUnknownPropertyOfARealTaskOrLimitCausesOneWarningWithoutTheValue(CapturedOutput output) {
+        String variables = "HA_TASKS_CLOSEBOOKS_MAXATTEMPTS=s3cret HA_TASKS_ORDERS_FULFIL_RETRIES=s3cret"
+                + " HA_TASKS_CLOSEBOOKS_TIMOUT=s3cret HA_LIMITS_ERP_API_THREADS=s3cret";
+        try (ConfigurableApplicationContext context =
+                with(Application.class, variables).run()) {
+            new NamedProperties(context.getBean(HaProperties.class), context.getEnvironment())
+                    .limits(List.of("erp-api"));
+        }
+
+        for (String variable : variables.split(" ")) {
+            assertThat(output).containsOnlyOnce(variable.replace("=s3cret", " has no effect"));
+        }
+        assertThat(output).contains("retry.max-attempts").doesNotContain("s3cret");
+    }
+
+    @Test
     void variablesOfOtherProgramsAndCorrectNamesCauseNoWarning(CapturedOutput output) {
         String foreign = "HA_KEY=x HA_CONSOLE=x HA_TASKS_PORT=tcp://10.0.0.1:80 HA_TASKS_PORT_80_TCP_PORT=80"
                 + " HA_TASKS_SERVICE_HOST=10.0.0.1 HA_LIMITS_PORT=x HA_GROUPS=x HA_CLUSTER_SERVICE_PORT=80";
