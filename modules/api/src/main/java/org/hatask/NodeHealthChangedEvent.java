@@ -39,7 +39,7 @@ public interface NodeHealthChangedEvent {
         SICK,
         /** A task on the node still runs after its timeout. The node is excluded until that task finishes. */
         SUSPECT,
-        /** The node receives a few calls, whose outcomes decide whether it has recovered. */
+        /** The node receives a few calls, whose outcomes decide whether it has recovered. Ends after 30 s without a call. */
         PROBING,
         /** The node has recovered and receives a growing share of calls. */
         RAMPING

@@ -47,6 +47,9 @@ final class NodeBreaker {
      */
     private static final long UNREACHABLE_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** How long probing lasts without a probe. Only direct calls are probes, and an application may make none. */
+    private static final long PROBE_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
 
     private static final StatusWithReason UP = new StatusWithReason(Status.UP, null);
@@ -77,6 +80,9 @@ final class NodeBreaker {
     private boolean unreachable;
     private int generation = 1;
     private int probesLeft;
+    /** The time of the last recorded call or change of state. */
+    private long idleSinceNanos;
+
     private long sickSinceNanos;
     private long rampStartNanos;
     /** The accumulated share in percent. Each offered call adds the current share, and an admitted call costs 100. */
@@ -137,6 +143,7 @@ final class NodeBreaker {
             }
             return false;
         }
+        idleSinceNanos = nanoTime.getAsLong();
         // Scale the duration so that the task's own threshold equals the threshold of the circuit breaker.
         long scaled = (long) ((double) tookNanos / slowAfterNanos * SLOW_NANOS);
         long nanos = tookNanos > slowAfterNanos ? Math.max(scaled, SLOW_NANOS + 1) : Math.min(scaled, SLOW_NANOS);
@@ -192,7 +199,7 @@ final class NodeBreaker {
 
     // --- changes
 
-    /** Applies the passing of time: calls leave the window, and quarantines and ramps end. */
+    /** Applies the passing of time: calls leave the window, and quarantines, idle probing and ramps end. */
     synchronized void tick() {
         refresh();
         if (breakerState == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
@@ -200,9 +207,21 @@ final class NodeBreaker {
             update(breaker::transitionToOpenState, null);
         } else if (health.status() == Status.SICK && breakerState == State.OPEN) {
             update(this::halfOpenIfQuarantineIsOver, null);
+        } else if (breakerState == State.HALF_OPEN && hasWaitedForProbesInVain()) {
+            update(
+                    breaker::transitionToClosedState,
+                    new StatusWithReason(
+                            Status.RAMPING,
+                            "there are no calls to probe it, and its share of the calls is increasing"));
         } else if (health.status() == Status.RAMPING && sharePercent() >= 100) {
             update(() -> {}, UP);
         }
+    }
+
+    private boolean hasWaitedForProbesInVain() {
+        int started = config.getPermittedNumberOfCallsInHalfOpenState() - probesLeft;
+        boolean probeRuns = started > breaker.getMetrics().getNumberOfBufferedCalls();
+        return !probeRuns && nanoTime.getAsLong() - idleSinceNanos >= PROBE_WAIT_NANOS;
     }
 
     /**
@@ -290,6 +309,7 @@ final class NodeBreaker {
             generation++;
             probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
             rampStartNanos = nanoTime.getAsLong();
+            idleSinceNanos = rampStartNanos;
             rampCredit = 0;
             sickSinceNanos = before == State.CLOSED ? nanoTime.getAsLong() : sickSinceNanos;
         }

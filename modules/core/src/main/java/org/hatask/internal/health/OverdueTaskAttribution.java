@@ -3,6 +3,8 @@ package org.hatask.internal.health;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class OverdueTaskAttribution {
 
+    /** How long a task stays sick after it was last overdue. */
+    private static final Duration SICK_FOR = Duration.ofMinutes(1);
+
+    /** Reports arrive with a delay, so the order of starts that are this close is unknown. */
+    private static final Duration SAME_START = Duration.ofSeconds(1);
+
     private final Duration retention;
     private final Clock clock;
     private final Map<String, OverdueHistory> histories = new HashMap<>();
@@ -29,8 +37,8 @@ final class OverdueTaskAttribution {
     private static final class OverdueHistory {
         private String responsibleNode;
         private final List<String> nodes = new ArrayList<>();
-        /** The longest running time on each node on which the task is overdue now. */
-        private final Map<String, Long> runningMillis = new HashMap<>();
+        /** The earliest known start, in monotonic nanoseconds, on each node on which the task is overdue now. */
+        private final Map<String, Long> starts = new HashMap<>();
 
         private long lastSeen;
         private @Nullable SickTask sick;
@@ -40,15 +48,19 @@ final class OverdueTaskAttribution {
         }
 
         /**
-         * Selects the node on which the task has run longest. Two nodes may each have selected themselves before exchanging
-         * reports, and this rule makes them agree. A responsible node on which the task has finished stays responsible.
+         * Selects the node on which the task started first, and the lowest id among simultaneous starts. Two nodes may
+         * each have selected themselves before exchanging reports, and this rule makes them agree. A responsible node on
+         * which the task has finished stays responsible.
          */
         void selectResponsibleNode() {
-            runningMillis.forEach((node, millis) -> {
-                if (millis > runningMillis.getOrDefault(responsibleNode, Long.MAX_VALUE)) {
-                    responsibleNode = node;
-                }
-            });
+            if (starts.containsKey(responsibleNode)) {
+                long first = Collections.min(starts.values());
+                responsibleNode = starts.entrySet().stream()
+                        .filter(start -> start.getValue() - first <= SAME_START.toNanos())
+                        .map(Map.Entry::getKey)
+                        .min(Comparator.naturalOrder())
+                        .orElseThrow();
+            }
         }
     }
 
@@ -61,20 +73,25 @@ final class OverdueTaskAttribution {
     /** Records all tasks that are overdue now, and returns the tasks that are newly sick or overdue on a further node. */
     List<SickTask> update(List<OverdueTask> overdue, long now) {
         List<SickTask> found = new ArrayList<>();
-        histories.values().forEach(history -> history.runningMillis.clear());
         for (OverdueTask entry : overdue) {
             OverdueHistory history =
                     histories.computeIfAbsent(entry.task(), task -> new OverdueHistory(entry.nodeId()));
             history.lastSeen = now;
-            history.runningMillis.merge(entry.nodeId(), entry.runningMillis(), Math::max);
+            history.starts.merge(entry.nodeId(), now - entry.runningMillis() * 1_000_000, Math::min);
             if (!history.nodes.contains(entry.nodeId())) {
                 history.nodes.add(entry.nodeId());
             }
         }
         histories.forEach((task, history) -> {
+            history.starts.keySet().removeIf(node -> overdue.stream()
+                    .noneMatch(
+                            entry -> entry.task().equals(task) && entry.nodeId().equals(node)));
             history.selectResponsibleNode();
             SickTask before = history.sick;
-            if (history.nodes.size() > 1 && (before == null || before.nodes().size() < history.nodes.size())) {
+            if (now - history.lastSeen > SICK_FOR.toNanos()) {
+                history.sick = null;
+            } else if (history.nodes.size() > 1
+                    && (before == null || before.nodes().size() < history.nodes.size())) {
                 history.sick = new SickTask(task, history.nodes, before == null ? clock.instant() : before.since());
                 found.add(history.sick);
             }
@@ -89,7 +106,7 @@ final class OverdueTaskAttribution {
         return history == null || history.responsibleNode.equals(nodeId);
     }
 
-    /** Returns the tasks that were overdue on several nodes within the retention time. */
+    /** Returns the tasks that were overdue on several nodes, and on one of them within the last minute. */
     List<SickTask> sickTasks() {
         return histories.values().stream()
                 .map(history -> history.sick)

@@ -152,7 +152,7 @@ class BatchFailureDetectionTest {
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
         fixture.reports.put("n1", report("n1", null, overdue("t2", "n1", 600_000)));
-        fixture.advance(Duration.ZERO);
+        fixture.advanceSeconds(2);
 
         assertThat(fixture.sickTasks).hasSize(1);
         assertThat(fixture.health.isNodeResponsible("report", "n1")).isFalse();
@@ -167,6 +167,53 @@ class BatchFailureDetectionTest {
 
         assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
         assertThat(fixture.status("n3")).isEqualTo(PROBING);
+    }
+
+    @Test
+    void reportsOfDifferentAgesDoNotMoveTheBlameBackAndForth() {
+        for (int second = 0; second < 5; second++) {
+            fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 7_000 + second * 1_000)));
+            fixture.advance(Duration.ofMillis(500));
+            fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 7_510 + second * 1_000)));
+            fixture.advance(Duration.ofMillis(500));
+        }
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SUSPECT");
+    }
+
+    @Test
+    void suspectNodesRecoverAndThePanicEndsWithoutAnyCall() {
+        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, "task x is stuck")));
+        assertThat(fixture.advanceSeconds(70).panic).isTrue();
+        fixture.reports.clear();
+        assertThat(fixture.advance(Duration.ZERO).advanceSeconds(29).status("n2"))
+                .isEqualTo(PROBING);
+
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.panic).isFalse();
+        assertThat(fixture.advanceSeconds(30).status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void probingWaitsForARunningProbeAndEndsWhenNoFurtherOneFollows() {
+        fixture.makeSick("n2").advanceSeconds(31);
+        AttemptPermit probe = fixture.startAttempt("n2", BATCH);
+        assertThat(fixture.advanceSeconds(4 * 60).status("n2")).isEqualTo(PROBING);
+
+        probe.complete(SUCCEEDED, fixture.nanos);
+
+        assertThat(fixture.advanceSeconds(29).status("n2")).isEqualTo(PROBING);
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(RAMPING);
+    }
+
+    @Test
+    void aTaskIsSickUntilAMinuteAfterItWasLastOverdue() {
+        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, null, overdue("t", id, 7_000))));
+        fixture.advance(Duration.ZERO).reports.clear();
+
+        assertThat(fixture.advanceSeconds(60).health.sickTasks()).hasSize(1);
+        assertThat(fixture.advanceSeconds(1).health.sickTasks()).isEmpty();
+        assertThat(fixture.advanceSeconds(1).sickTasks).as("notifications").hasSize(1);
     }
 
     @Test
