@@ -144,10 +144,12 @@ public final class StandstillDetector {
         standstill = Standstill.NONE;
     }
 
-    /** Reports a total standstill if the tasks cannot be read, and claims have failed for long. */
+    /** Reports a total standstill if the tasks cannot be read, and claims or writes have failed for long. */
     public void onUnreadableBacklog(WorkerStatus worker) {
-        if (ifLasting(worker.claimFailure()) != null) {
-            standstill = new Standstill(List.of(), true, worker.claimFailure(), ifLasting(worker.writeFailure()));
+        StoreFailure claimFailure = ifLasting(worker.claimFailure());
+        StoreFailure writeFailure = ifLasting(worker.writeFailure());
+        if (claimFailure != null || writeFailure != null) {
+            standstill = new Standstill(List.of(), true, claimFailure, writeFailure);
         }
     }
 
