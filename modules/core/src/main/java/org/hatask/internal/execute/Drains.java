@@ -165,12 +165,26 @@ public final class Drains {
         hangingTasks = names;
     }
 
-    /** A running attempt that an interrupt would end for good keeps its timeout, after which it may be retried. */
+    private boolean isLeftToSuccessor(String task) {
+        return hangingTasks.contains(task) && hasSuccessor();
+    }
+
+    /** Only a shutdown hands over without a successor. */
+    private boolean hasSuccessor() {
+        Shutdown currentShutdown = shutdown;
+        return currentShutdown == null || currentShutdown.peers().hasSuccessor();
+    }
+
+    /**
+     * A running call that an interrupt would end for good keeps its timeout, after which it may be retried. So does a running stored
+     * task, because it may be inside a healthy step, which would run twice.
+     */
     private void stopHangingTasks(Partition partition) {
         runningAttempts.stream()
-                .filter(attempt -> attempt.isForMasterOf(partition) && hangingTasks.contains(attempt.task()))
+                .filter(attempt -> attempt.isForMasterOf(partition) && isLeftToSuccessor(attempt.task()))
                 .filter(attempt -> !attempt.hasStarted()
-                        || Drain.isRestartable(attempt.details().task()))
+                        || (!attempt.isDurable()
+                                && Drain.isRestartable(attempt.details().task())))
                 .forEach(attempt -> attempt.stop(StopCause.MASTERSHIP_LOST));
     }
 
@@ -270,7 +284,7 @@ public final class Drains {
     }
 
     /** Sets the check for a running attempt that is {@linkplain #setAwaitedTasks awaited}. The names are set only some time after a drain has started. */
-    public void checkAwaitedWith(Predicate<Attempt> check) {
+    public void setAwaitedCheck(Predicate<Attempt> check) {
         isAwaitedNow = check;
     }
 
@@ -361,7 +375,7 @@ public final class Drains {
                     || shutdown == null
                     || awaitedTasks.contains(attempt.task().name());
         }
-        if (hangingTasks.contains(attempt.task().name())) {
+        if (isLeftToSuccessor(attempt.task().name())) {
             return false;
         }
         Drain drain = handOver.drain();
@@ -369,12 +383,9 @@ public final class Drains {
             // Without a successor, a refused call could only fail.
             return drain.admits(runningAttempt, now) || (drain.isOpen() && isNeededAsLastMaster(attempt.partition()));
         }
-        Shutdown currentShutdown = shutdown;
-        boolean hasSuccessor =
-                currentShutdown == null || currentShutdown.peers().hasSuccessor();
         return isAwaited(attempt.task(), drain)
                 || (Drain.isRestartable(attempt.task())
-                        && hasSuccessor
+                        && hasSuccessor()
                         && drain.isServing()
                         && !handOver.stoppedEarly().contains(attempt.task().name()));
     }

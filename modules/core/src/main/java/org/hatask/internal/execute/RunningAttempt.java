@@ -56,6 +56,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private long stoppedNanos;
     private boolean interruptSent;
     private volatile boolean stoppedEarly;
+    private volatile boolean finishedNewStep;
     private volatile Runnable betweenSteps = () -> {};
     private volatile boolean committedBeforeResult;
     private @Nullable Runnable onStop;
@@ -434,11 +435,17 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             T result = step.call();
             // A step that returns after an interrupt may have left its work unfinished.
             requireNotStopped(name);
+            finishedNewStep = true;
             return result;
         };
         Class<?> boxed = ClassUtils.resolvePrimitiveIfNecessary(type);
         // The default method lets checked exceptions pass.
         return TaskContext.super.step(name, type, () -> (T) journal.step(name, boxed, unlessStopped, betweenSteps));
+    }
+
+    /** Returns whether a step has run to its end in this attempt. A skipped step does not count. */
+    boolean hasFinishedNewStep() {
+        return finishedNewStep;
     }
 
     private void requireNotStopped(String step) {

@@ -98,7 +98,10 @@ public final class TaskExecutor implements AutoCloseable {
     private volatile boolean closed;
     private volatile RunListener runListener = (task, outcome, tookNanos) -> {};
 
-    /** Receives the outcome of each attempt whose method was called, before the caller does. Must not block. */
+    /**
+     * Receives the outcome of each attempt whose method was called, before the caller does. A failure after a new step is left out,
+     * because the task has advanced on this node. Must not block.
+     */
     public interface RunListener {
         void finished(TaskDefinition task, Outcome outcome, long tookNanos);
     }
@@ -421,7 +424,9 @@ public final class TaskExecutor implements AutoCloseable {
         if (reported.showsDuration()) {
             waitLimit.recordRun(task.name(), tookNanos, nanoTime.getAsLong());
         }
-        runListener.finished(task, reported, tookNanos);
+        if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
+            runListener.finished(task, reported, tookNanos);
+        }
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);
     }

@@ -29,12 +29,12 @@ final class HandOverCauses {
     private final Verdict verdict;
     private final MasterTaskWatch masterTasks;
 
-    /** Since when this node has seen another member's mark for each task. */
-    private final Map<String, Long> markSeenAt = new HashMap<>();
+    /** Since when this node has seen another member's mark for a task, by task name and incarnation. */
+    private final Map<String, Map<String, Long>> markSeenAt = new HashMap<>();
 
     private @Nullable Long hangingSince;
     private Map<String, String> hanging = Map.of();
-    private @Nullable String failure;
+    private @Nullable String failingTask;
 
     HandOverCauses(Verdict verdict, MasterTaskWatch masterTasks) {
         this.verdict = verdict;
@@ -67,35 +67,48 @@ final class HandOverCauses {
      */
     @Nullable
     String nextFailure(ClusterView view, Collection<TaskDefinition> tasks, boolean handsOver, long now) {
-        if (!(handsOver && failure != null) && !masterTasks.keepsFailing(now)) {
-            failure = null;
+        String known = handsOver ? failingTask : null;
+        if (known == null && !masterTasks.keepsFailing(now)) {
+            failingTask = null;
             return null;
         }
-        failure = tasks.stream()
+        TaskDefinition found = tasks.stream()
                 .filter(task -> verdict.keepsFailing(view.self(), task))
-                .filter(task ->
-                        others(view).anyMatch(node -> node.marks().succeeding().contains(task.nameOn(node))))
+                .filter(task -> task.name().equals(known)
+                        || others(view)
+                                .anyMatch(node -> node.marks().succeeding().contains(task.nameOn(node))))
                 .findFirst()
-                .map(task ->
-                        "its MASTER tasks keep failing, and so does task " + task + ", which works on another node")
                 .orElse(null);
-        return failure;
+        failingTask = found == null ? null : found.name();
+        return found == null
+                ? null
+                : "its MASTER tasks keep failing, and so does task " + found + ", which works on another node";
     }
 
-    /** Returns the {@code ANY} tasks that have succeeded here since another member was marked for them. */
+    /** Returns the {@code ANY} tasks that have succeeded here since the newest mark of another member, and have not just failed. */
     List<String> nextSucceedingTasks(ClusterView view, Collection<TaskDefinition> tasks, long now) {
         List<String> succeeding = new ArrayList<>();
         for (TaskDefinition task : tasks) {
-            if (task.role() == Role.ANY && others(view).anyMatch(node -> hasPublishedMark(node, task))) {
-                long seenAt = markSeenAt.computeIfAbsent(task.name(), name -> now);
-                if (verdict.hasSucceededHereSince(task, seenAt) && verdict.failure(view.self(), task) == null) {
-                    succeeding.add(task.name());
-                }
-            } else {
-                markSeenAt.remove(task.name());
+            Collection<Long> marks = task.role() == Role.ANY ? nextMarkTimes(view, task, now) : List.of();
+            if (!marks.isEmpty()
+                    && marks.stream().allMatch(seenAt -> verdict.hasSucceededHereSince(task, seenAt))
+                    && !verdict.hasFailedLast(view.self(), task)
+                    && verdict.failure(view.self(), task) == null) {
+                succeeding.add(task.name());
             }
         }
         return succeeding;
+    }
+
+    /** Returns when this node first saw each mark that another member has for the task. */
+    private Collection<Long> nextMarkTimes(ClusterView view, TaskDefinition task, long now) {
+        Map<String, Long> before = markSeenAt.getOrDefault(task.name(), Map.of());
+        Map<String, Long> current = new HashMap<>();
+        others(view)
+                .filter(node -> hasPublishedMark(node, task))
+                .forEach(node -> current.put(node.incarnation(), before.getOrDefault(node.incarnation(), now)));
+        markSeenAt.put(task.name(), current);
+        return current.values();
     }
 
     private static boolean hasPublishedMark(Node node, TaskDefinition task) {

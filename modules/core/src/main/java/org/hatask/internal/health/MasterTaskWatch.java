@@ -40,7 +40,7 @@ public final class MasterTaskWatch {
     /** The attempts of one task that have failed since its last success. */
     private static final class Streak {
 
-        /** The retries of one stored task can time out again and again, which shows nothing about other calls. */
+        /** Only the status uses this: the retries of one stored task can time out again and again without blocking other calls. */
         final boolean ofStoredTask;
 
         String how = "";

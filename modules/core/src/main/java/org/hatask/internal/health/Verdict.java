@@ -102,7 +102,7 @@ public final class Verdict {
     private boolean mayWorkElsewhere(TaskDefinition task, Node node) {
         ClusterView current = view.get();
         return current.members().stream()
-                .filter(other -> !other.isSameProcessAs(node) && other.canReceiveTasks())
+                .filter(other -> !other.isSameProcessAs(node) && other.canReceiveTasks() && isReachable(other))
                 .filter(other -> task.role() == Role.ANY || !current.isMaster(other))
                 .filter(other -> other.mayHaveTask(task.nameOn(other))
                         && task.labelsMissingOn(other).isEmpty())

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Treats all nodes as healthy except those that a test names, and records all notifications. */
 public final class FakeHealthGate implements NodeHealthGate {
 
+    public final Set<String> unreachable = new HashSet<>();
     final Set<String> unhealthy = new HashSet<>();
     final Set<String> denying = new HashSet<>();
     final Set<String> forcedOpen = new HashSet<>();
@@ -43,6 +44,9 @@ public final class FakeHealthGate implements NodeHealthGate {
 
     @Override
     public NodeCondition condition(Node node) {
+        if (unreachable.contains(node.id())) {
+            return new NodeCondition(Status.UNREACHABLE, "a test says so", Instant.EPOCH);
+        }
         return unhealthy.contains(node.id())
                 ? new NodeCondition(Status.SICK, "a test says so", Instant.EPOCH)
                 : new NodeCondition(Status.UP, null, Instant.EPOCH);

@@ -220,6 +220,31 @@ class DrainsTest {
         assertThat(interrupted).containsExactly("urgent");
     }
 
+    @Test
+    void aStartedStoredAttemptOfAHangingTaskFinishesItsStep() {
+        drains.setHangingTasks(Set.of(Tasks.of(Desk.class, "stored").name()));
+        start("stored", ENDLESS, 0);
+
+        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(1500);
+
+        assertThat(interrupted).isEmpty();
+        assertThat(stopsBetweenSteps("stored")).isTrue();
+    }
+
+    @Test
+    void aMasterWithoutASuccessorKeepsServingAHangingTask() {
+        drains.setHangingTasks(Set.of(Tasks.of(Desk.class, "urgent").name()));
+        start("urgent", 500, 0);
+
+        drains.shutDown("n1", LIMITS, new StoppingPeers());
+        drains.handOver(Partition.CLUSTER, 7, LIMITS);
+        pass(1000);
+
+        assertThat(start("urgent", 100, 0)).isTrue();
+        assertThat(interrupted).isEmpty();
+    }
+
     static LongStream startsOfTheHandOver() {
         return LongStream.range(1, 40).map(half -> half * 500);
     }

@@ -37,6 +37,7 @@ import org.hatask.HaTask;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.TaskStep;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
@@ -80,6 +81,14 @@ class TaskExecutorTest {
                 throw e;
             }
             return text;
+        }
+
+        @HaTask
+        public void charge(boolean fails) throws IOException {
+            TaskContext.current().step("charge", String.class, () -> "paid");
+            if (fails) {
+                throw new IOException("no mail");
+            }
         }
 
         @HaTask
@@ -168,6 +177,29 @@ class TaskExecutorTest {
     private static Map<String, String> logContext() {
         Map<String, String> context = MDC.getCopyOfContextMap();
         return context == null ? Map.of() : context;
+    }
+
+    @Test
+    void aFailureAfterANewStepIsNoEvidenceAgainstTheNode() throws Exception {
+        List<Outcome> reported = new CopyOnWriteArrayList<>();
+        executor.reportRunsTo((task, outcome, tookNanos) -> reported.add(outcome));
+        Journal runsStep = Mockito.mock(Journal.class);
+        Mockito.when(runsStep.step(Mockito.any(), Mockito.any(), Mockito.any(), Mockito.any()))
+                .thenAnswer(call -> call.<TaskStep<?>>getArgument(2).call());
+        Journal skipsStep = Mockito.mock(Journal.class);
+
+        assertThat(charge(true, runsStep)).isInstanceOf(Outcome.Failed.class);
+        assertThat(reported).isEmpty();
+
+        charge(true, skipsStep);
+        charge(false, runsStep);
+        assertThat(reported).hasExactlyElementsOfTypes(Outcome.Failed.class, Outcome.Succeeded.class);
+    }
+
+    private Outcome charge(boolean fails, Journal journal) {
+        Mockito.when(journal.markSteps()).thenReturn(() -> {});
+        return executor.submit(attempt("charge"), () -> new Object[] {fails}, journal)
+                .join();
     }
 
     @Test

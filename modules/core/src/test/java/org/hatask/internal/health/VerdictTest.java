@@ -81,7 +81,8 @@ class VerdictTest {
     private final Node failingN2 = n2.withMarks(new NodeMarks(false, null, Map.of(any.name(), "fails"), null, false));
     private final ClusterState state = new ClusterState(n1, Runnable::run);
     private long now = -7;
-    private final Verdict verdict = new Verdict(state::view, new FakeHealthGate(), () -> now);
+    private final FakeHealthGate breakers = new FakeHealthGate();
+    private final Verdict verdict = new Verdict(state::view, breakers, () -> now);
     private final MasterTaskWatch masterTasks = new MasterTaskWatch();
     private final OwnMarks marks = new OwnMarks(verdict, masterTasks);
 
@@ -217,6 +218,15 @@ class VerdictTest {
     }
 
     @Test
+    void anUnreachableNodeDoesNotShowThatTasksWorkElsewhere() {
+        breakers.unreachable.add(n2.id());
+        four.forEach(task -> run(5, task, FAILED, 0));
+        breakers.unreachable.clear();
+
+        assertThat(ask(n1, n2)).isEqualTo(Answer.RUN);
+    }
+
+    @Test
     void aMasterThatThrowsHandsOverOnlyIfAnAnyTaskFailsHereAndWorksElsewhere() {
         run(5, master, FAILED, 0);
         run(10, any, FAILED, 0);
@@ -229,6 +239,7 @@ class VerdictTest {
 
         run(5, master, FAILED, 0);
         assertThat(marksAfter(0, null).handOver()).contains("MASTER tasks keep failing", any.name());
+        state.setMembers(List.of(n1, n2), OperatorCommands.NONE); // The task has failed once on n2.
         run(9, any, FAILED, 29 * SECOND);
         assertThat(marksAfter(0, null).handOver())
                 .as("a former master that is still broken")
@@ -248,6 +259,30 @@ class VerdictTest {
 
         state.setMembers(List.of(n1, n2), OperatorCommands.NONE);
         assertThat(marksAfter(0, null)).isEqualTo(NodeMarks.NONE);
+    }
+
+    @Test
+    void aSuccessCountsOnlyAfterTheNewestMark() {
+        state.setMembers(List.of(n1, failingN2), OperatorCommands.NONE);
+        marksAfter(0, null);
+        run(1, any, SUCCEEDED, SECOND);
+
+        Node failingN3 = aNode("n3", "i3").build().withMarks(failingN2.marks());
+        state.setMembers(List.of(n1, failingN2, failingN3), OperatorCommands.NONE);
+        assertThat(marksAfter(1, null).succeeding()).isEmpty();
+
+        run(1, any, SUCCEEDED, SECOND);
+        assertThat(marksAfter(0, null).succeeding()).containsExactly(any.name());
+    }
+
+    @Test
+    void aSuccessDoesNotCountIfTheTaskHasFailedSince() {
+        state.setMembers(List.of(n1, failingN2), OperatorCommands.NONE);
+        marksAfter(0, null);
+        run(1, any, SUCCEEDED, SECOND);
+        run(1, any, FAILED, SECOND);
+
+        assertThat(marksAfter(0, null).succeeding()).isEmpty();
     }
 
     @Test

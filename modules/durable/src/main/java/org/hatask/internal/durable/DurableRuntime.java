@@ -135,7 +135,7 @@ final class DurableRuntime {
         TaskChanges reservedWriter = changesIn.apply(reservedStore);
         limits = new ClusterLimits(reservedStore, registry, cluster::view, this::wakeWorker);
         awaited = new AwaitedTasks(store, dependencies);
-        dependencies.executor().drains().checkAwaitedWith(awaited::isNeededHere);
+        dependencies.executor().drains().setAwaitedCheck(awaited::isNeededHere);
         Successors successors = new Successors(reservedStore);
         worker = new TaskWorker(
                 reservedWriter,
