@@ -111,7 +111,9 @@ public final class StandstillDetector {
             }
             Instant since = waitingSince(first, claimsFail, now);
             stillWaiting.put(first.task(), new Wait(first.id(), first.attempt(), since));
-            if (!first.avoidance().lastsAt(now.minus(TIME_TO_CLAIM)) && standsStill(first, taskLimits, since, now)) {
+            boolean waitsForOtherNode =
+                    !claimsFail && nodes.size() > 1 && first.avoidance().lastsAt(now.minus(TIME_TO_CLAIM));
+            if (!waitsForOtherNode && standsStill(first, taskLimits, since, now)) {
                 Standstill.Cause cause = nodes.isEmpty()
                         ? Standstill.Cause.NO_NODE
                         : reasons.hasOverdueAttempt(task) ? Standstill.Cause.OVERDUE_SLOTS : Standstill.Cause.UNKNOWN;

@@ -129,15 +129,35 @@ class StandstillDetectorTest {
         assertThat(stalledAfter(10)).isEmpty();
     }
 
-    @Test
-    void aLastAttemptIsReportedOnlyIfItStillWaitsAfterItsAvoidance() {
+    private void failBeforeLastAttempt() {
         store.submit(List.of(TaskRecord.submitted("a", "bean.mail", "[]", now, "n1", null, Duration.ZERO, null, 2)));
         start("a", "n1");
         TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
         store.change("a", task -> Transitions.markFailed(task, now, failure, Duration.ZERO));
+    }
+
+    @Test
+    void aLastAttemptIsReportedOnlyIfItStillWaitsAfterItsAvoidance() {
+        failBeforeLastAttempt();
 
         assertThat(stalledAfter(40)).isEmpty();
         assertThat(stalledAfter(10)).containsExactly("a");
+    }
+
+    @Test
+    void anAvoidanceIsNoReasonToWaitWithoutAnotherNode() {
+        cluster.setMembers(List.of(n1), OperatorCommands.NONE);
+        failBeforeLastAttempt();
+
+        assertThat(stalledAfter(40)).containsExactly("a");
+    }
+
+    @Test
+    void anAvoidanceDoesNotHideFailingClaims() {
+        failBeforeLastAttempt();
+        failClaims();
+
+        assertThat(stalledAfter(40)).containsExactly("a");
     }
 
     @Test
