@@ -37,15 +37,19 @@ public record Avoidance(Set<String> failedOn, @Nullable Instant until) {
         return new Avoidance(nodes.size() > MAX_NODES ? Set.of(node) : nodes, until);
     }
 
-    /** Starts the wait of the attempt that is due at this time. */
-    public Avoidance forAttemptAt(Instant dueAt, int failures, int maxAttempts) {
-        Duration wait = failures + 1 >= maxAttempts ? WAIT_OF_LAST_ATTEMPT : USUAL_WAIT;
+    /**
+     * Starts the wait of the attempt that is due at this time.
+     *
+     * @param allowedFailures a task that has already reached this number continues under the higher limit of a database outage
+     */
+    public Avoidance forAttemptAt(Instant dueAt, int failures, int allowedFailures) {
+        Duration wait = failures + 1 == allowedFailures ? WAIT_OF_LAST_ATTEMPT : USUAL_WAIT;
         return failedOn.isEmpty()
                 ? NONE
                 : new Avoidance(failedOn, StoredTimes.earlier(dueAt.plus(wait), StoredTimes.NEVER));
     }
 
-    /** Leaves at most the usual wait to an attempt whose due time was moved. */
+    /** Leaves at most the usual wait to the attempt that is now due at this time. */
     Avoidance movedTo(Instant dueAt) {
         return until == null ? this : new Avoidance(failedOn, StoredTimes.earlier(until, dueAt.plus(USUAL_WAIT)));
     }

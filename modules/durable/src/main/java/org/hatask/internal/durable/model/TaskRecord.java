@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxAttempts how many attempts may fail or time out
  * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
  * @param failures how many attempts have failed or timed out after those earlier attempts
- *     and after the last {@linkplain Transitions#resetFailures reset} by a step
+ *     and after the last {@linkplain Transitions#endWithReset reset} by a step
  * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
  * @param claimNo the number of the last claim, or 0 before the first. Each claim raises the number
  * @param lease the worker that has claimed the task; null unless the task is RUNNING

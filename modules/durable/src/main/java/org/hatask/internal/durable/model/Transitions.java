@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.Objects;
+import java.util.function.UnaryOperator;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
@@ -89,6 +90,7 @@ public final class Transitions {
                 draft.endClaim(TaskState.CANCELLED, now);
             } else if (retryDelay != null && draft.failures < allowedFailures) {
                 draft.endClaim(TaskState.RETRY_WAIT, now.plus(retryDelay));
+                draft.avoidance = draft.avoidance.forAttemptAt(draft.dueAt, draft.failures, allowedFailures);
             } else {
                 draft.endClaim(TaskState.FAILED, now);
             }
@@ -182,16 +184,24 @@ public final class Transitions {
     }
 
     /**
-     * Starts the count of failures again, because an attempt has committed a new step. The worker calls this before it ends an attempt.
+     * Ends an attempt, and first forgets the earlier failures and their nodes if an attempt has committed a new step. The next attempt
+     * then has only the usual wait for another node, because the task makes progress. Called by the worker.
      * The reset takes effect once: at the end of the step's attempt or, if that attempt was lost, of the next attempt that is not lost.
      *
      * @param attemptOfStep see {@link Checkpoint#attemptOfLastReset}
      */
-    public static TaskRecord resetFailures(TaskRecord task, int attemptOfStep) {
+    public static TaskRecord endWithReset(TaskRecord task, int attemptOfStep, UnaryOperator<TaskRecord> end) {
         boolean isPending = attemptOfStep > task.attemptsBefore()
                 && task.endedAttempts().stream()
                         .allMatch(attempt -> attempt.number() < attemptOfStep || attempt.end() == TaskAttempt.End.LOST);
-        return isPending ? task.edit(draft -> draft.failures = 0) : task;
+        if (!isPending) {
+            return end.apply(task);
+        }
+        TaskRecord ended = end.apply(task.edit(draft -> {
+            draft.failures = 0;
+            draft.avoidance = Avoidance.NONE;
+        }));
+        return ended.edit(draft -> draft.avoidance = ended.avoidance().movedTo(ended.dueAt()));
     }
 
     /** Delays the attempt that follows an interrupted or lost attempt. Changes nothing if no such attempt follows. */

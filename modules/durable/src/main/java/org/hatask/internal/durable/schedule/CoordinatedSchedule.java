@@ -68,11 +68,10 @@ record CoordinatedSchedule(
         }
 
         /** Returns the run as it waits for the attempt after this one. */
-        OpenRun waiting(TaskDefinition task, int allFailures, int allDeaths, Instant nextAt) {
+        OpenRun waiting(int allowedFailures, int allFailures, int allDeaths, Instant nextAt) {
             Avoidance nodes =
                     allFailures > failures ? avoidance.afterFailureOn(Objects.requireNonNull(owner)) : avoidance;
-            Avoidance next =
-                    nodes.forAttemptAt(nextAt, allFailures, task.retry().maxAttempts());
+            Avoidance next = nodes.forAttemptAt(nextAt, allFailures, allowedFailures);
             return new OpenRun(null, startedAt, attempt, allFailures, allDeaths, nextAt, next, false);
         }
     }
@@ -162,7 +161,7 @@ record CoordinatedSchedule(
             return finish(definition, null, now);
         } else if (outcome instanceof Outcome.Snoozed snoozed) {
             Instant dueAt = now.plus(snoozed.delay());
-            return withRun(open.waiting(definition, open.failures(), open.nodeDeaths(), dueAt));
+            return withRun(open.waiting(declared, open.failures(), open.nodeDeaths(), dueAt));
         } else if (outcome instanceof Outcome.Refused) {
             return withRun(new OpenRun(
                     null,
@@ -197,7 +196,7 @@ record CoordinatedSchedule(
         Duration period = Objects.requireNonNull(timetable).period().orElse(null);
         Instant retryAt = now.plus(RetryPolicy.forRuns(definition.retry()).pauseAfter(Math.max(1, failures), period));
         return failures < allowedFailures
-                ? withRun(open.waiting(definition, failures, open.nodeDeaths(), retryAt))
+                ? withRun(open.waiting(allowedFailures, failures, open.nodeDeaths(), retryAt))
                 : finish(definition, error, now);
     }
 
@@ -206,7 +205,7 @@ record CoordinatedSchedule(
         OpenRun open = Objects.requireNonNull(run);
         int nodeDeaths = open.nodeDeaths() + (open.ownerStops() ? 0 : deaths);
         return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < DEATHS_TO_FAIL
-                ? withRun(open.waiting(definition, open.failures(), nodeDeaths, now))
+                ? withRun(open.waiting(definition.retry().maxAttempts(), open.failures(), nodeDeaths, now))
                 : finish(definition, reason, now);
     }
 

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.dispatch.DatabaseOutages;
@@ -127,9 +128,9 @@ public final class AttemptJournal implements Journal {
         return id == null ? record : record.edit(draft -> draft.editLastAttempt(last -> last.withTraceId(id)));
     }
 
-    /** Returns the running record without the failures that a committed step has reset. */
-    TaskRecord withResetFailures(TaskRecord record) {
-        return Transitions.resetFailures(record, attemptOfLastReset.get());
+    /** Ends the attempt of the running record, without the failures that a committed step has reset. */
+    TaskRecord endWithReset(TaskRecord record, UnaryOperator<TaskRecord> end) {
+        return Transitions.endWithReset(record, attemptOfLastReset.get(), end);
     }
 
     @Override

@@ -255,7 +255,7 @@ public final class AttemptRunner {
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
             UnaryOperator<TaskRecord> end = finalStep(claimed, journal.withRealCause(result), error);
-            UnaryOperator<TaskRecord> step = running -> end.apply(journal.withResetFailures(running));
+            UnaryOperator<TaskRecord> step = running -> journal.endWithReset(running, end);
             // A success stores no trace id, which keeps the usual record small.
             finish(
                     claimed,

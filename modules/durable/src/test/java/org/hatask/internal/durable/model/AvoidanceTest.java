@@ -39,6 +39,18 @@ class AvoidanceTest {
     }
 
     @Test
+    void theLastAttemptInADatabaseOutageIsTheLastThatTheOutageAllows() {
+        TaskRecord task = task(1);
+        for (int failures = 1; failures < 8; failures++) {
+            task = Transitions.markFailed(start(task, "n1"), NOW, THREW, Duration.ZERO, 8);
+            assertThat(task.avoidance()).isEqualTo(avoiding(failures == 7 ? 45 : 2, "n1"));
+            assertThat(Transitions.markInterrupted(start(task, "n2"), NOW, "Stopped.")
+                            .avoidance())
+                    .isEqualTo(avoiding(2, "n1"));
+        }
+    }
+
+    @Test
     void aSnoozeOrAnInterruptionChangesNoNodeAndAReleaseNoTime() {
         TaskRecord running = start(fail(task(3), "n1"), "n2");
 

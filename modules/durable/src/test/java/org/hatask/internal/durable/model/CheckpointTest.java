@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.junit.jupiter.api.Test;
@@ -28,11 +29,11 @@ class CheckpointTest {
     private void failAttempt(int newSteps) {
         startAttempt(newSteps);
         TaskRecord running = task;
-        task = Transitions.markFailed(
-                Transitions.resetFailures(task, checkpoint.attemptOfLastReset()),
-                NOW,
-                new TaskFailure(TaskFailure.Kind.THREW, "no", null),
-                Duration.ZERO);
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, "no", null);
+        task = Transitions.endWithReset(
+                task,
+                checkpoint.attemptOfLastReset(),
+                reset -> Transitions.markFailed(reset, NOW, failure, Duration.ZERO));
         assertThat(task.hasFailedAttemptOf(running)).isTrue();
     }
 
@@ -44,6 +45,16 @@ class CheckpointTest {
 
         assertThat(task.state()).isEqualTo(TaskState.FAILED);
         assertThat(task.attempt()).isEqualTo(102);
+    }
+
+    @Test
+    void aResetForgetsTheEarlierNodesAndLeavesTheUsualWait() {
+        failAttempt(0);
+        task = task.edit(draft -> draft.avoidance = draft.avoidance.afterFailureOn("n2"));
+
+        failAttempt(1);
+
+        assertThat(task.avoidance()).isEqualTo(new Avoidance(Set.of("n1"), NOW.plusSeconds(2)));
     }
 
     @Test
