@@ -71,16 +71,17 @@ public record DurableDependencies(
     }
 
     /**
-     * Returns whether this node should start a stored task, and uses up a trial if one is due.
+     * Returns whether this node should start a stored task, and uses up the trial if the attempt is one.
      *
      * @param failures how many attempts have failed. The last retry is no trial
      */
     public boolean tryTakeAttempt(TaskDefinition task, int failures, Stream<Node> alternatives) {
         Node self = cluster.view().self();
         Verdict.Answer answer = verdict.ask(self, task, alternatives);
-        if (answer == Verdict.Answer.TRIAL) {
+        boolean isLastRetry = failures > 0 && failures + 1 >= task.retry().maxAttempts();
+        if (answer == Verdict.Answer.TRIAL && !isLastRetry) {
             verdict.startTrial(self, task);
-            return failures == 0 || failures + 1 < task.retry().maxAttempts();
+            return true;
         }
         return answer == Verdict.Answer.RUN;
     }
