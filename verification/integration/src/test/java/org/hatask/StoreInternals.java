@@ -84,7 +84,8 @@ final class StoreInternals {
      */
     static Optional<Operation> currentOperation() {
         List<StackFrame> frames = StackWalker.getInstance().walk(Stream::toList);
-        if (frames.stream().anyMatch(frame -> frame.getMethodName().equals("replacementStep"))) {
+        if (frames.stream()
+                .anyMatch(frame -> List.of("replacementStep", "checkStart").contains(frame.getMethodName()))) {
             return Optional.of(Operation.CHECK_START);
         }
         return frames.stream()

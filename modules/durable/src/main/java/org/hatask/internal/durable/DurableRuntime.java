@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -17,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
@@ -39,6 +39,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.schedule.RunStart;
 import org.hatask.internal.durable.schedule.ScheduleRuntime;
 import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.durable.schedule.StalledSchedules;
@@ -150,8 +151,13 @@ final class DurableRuntime {
                         return record -> Transitions.skipRun(record, store.now());
                     }
                     successors.cancelPredecessor(task);
-                    return Optional.ofNullable(hasBatch.test(task) ? batches.replacementStep(task) : null)
-                            .orElseGet(() -> schedules.replacementStep(task, claimed::setSchedulePeriod));
+                    UnaryOperator<TaskRecord> batchStep = hasBatch.test(task) ? batches.replacementStep(task) : null;
+                    if (batchStep != null) {
+                        return batchStep;
+                    }
+                    RunStart start = schedules.checkStart(task);
+                    claimed.setSchedulePeriod(start.period());
+                    return start.replacementStep();
                 },
                 batches::readResult,
                 System::nanoTime,

@@ -9,8 +9,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -18,7 +16,6 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.PeriodicJob;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
-import org.jspecify.annotations.Nullable;
 
 /** Connects the stored schedules to the engine, and runs their periodic work on one thread. Thread-safe. */
 public final class ScheduleRuntime {
@@ -123,11 +120,11 @@ public final class ScheduleRuntime {
         }
     }
 
-    /** Returns the change to store instead of calling the method of a claimed task; null if the method is to be called. */
-    public @Nullable UnaryOperator<TaskRecord> replacementStep(TaskRecord task, Consumer<Duration> onPeriod) {
+    /** Decides whether the method of a claimed task is to be called. */
+    public RunStart checkStart(TaskRecord task) {
         ScheduledRun run = task.schedule();
         return run == null
-                ? null
-                : scheduler.replacementStep(new Schedule.Key(task.task(), run.scheduleId()), task, onPeriod);
+                ? RunStart.WITHOUT_SCHEDULE
+                : scheduler.checkStart(new Schedule.Key(task.task(), run.scheduleId()), task);
     }
 }

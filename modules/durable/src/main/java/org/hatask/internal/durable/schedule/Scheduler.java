@@ -7,7 +7,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -215,14 +214,17 @@ final class Scheduler {
                 node.self().id());
     }
 
-    /** Returns the change to store instead of calling the method of a claimed run; null if the run may start. */
-    @Nullable
-    UnaryOperator<TaskRecord> replacementStep(Schedule.Key key, TaskRecord run, Consumer<Duration> onPeriod) {
+    RunStart checkStart(Schedule.Key key, TaskRecord run) {
         Schedule schedule = store.resolve(key).orElse(null);
-        if (schedule == null) {
-            return null;
-        }
-        schedule.timetable().period().ifPresent(onPeriod);
+        return schedule == null
+                ? RunStart.WITHOUT_SCHEDULE
+                : new RunStart(
+                        replacementStep(schedule, run),
+                        schedule.timetable().period().orElse(null));
+    }
+
+    /** Returns the change to store instead of calling the method of a claimed run; null if the run may start. */
+    private @Nullable UnaryOperator<TaskRecord> replacementStep(Schedule schedule, TaskRecord run) {
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
         if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {

@@ -205,7 +205,7 @@ public final class ClaimedTask {
         return schedulePeriod;
     }
 
-    public void setSchedulePeriod(Duration period) {
+    public void setSchedulePeriod(@Nullable Duration period) {
         schedulePeriod = period;
     }
 

@@ -183,7 +183,8 @@ class SchedulesTest {
     private UnaryOperator<TaskRecord> begin(TaskRecord run, NodeLoss onNodeLoss) {
         claimed = database.start(run, onNodeLoss);
         return scheduler()
-                .replacementStep(new Schedule.Key(run.task(), run.schedule().scheduleId()), claimed, period -> {});
+                .checkStart(new Schedule.Key(run.task(), run.schedule().scheduleId()), claimed)
+                .replacementStep();
     }
 
     /** Changes the run that was claimed last. */
