@@ -177,8 +177,8 @@ public @interface HaTask {
      * transactions that it starts, and keeps its slot until the method ends.
      *
      * <p>Spring prefers the timeout of a transaction to the query timeout of a {@code JdbcTemplate}, even if the query timeout is shorter.
-     * For a shorter limit in such a task, set the timeout of the transaction, or call {@code setQueryTimeout} in a
-     * {@code PreparedStatementSetter}.
+     * For a shorter limit in such a task, call {@code setQueryTimeout} in a {@code PreparedStatementSetter}, or limit the whole
+     * transaction with the {@code timeout} of {@code @Transactional}.
      *
      * <pre>
      * &#64;HaTask(timeout = "${reports.timeout:30s}")
