@@ -15,6 +15,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -63,6 +64,11 @@ abstract class HostileRecordsConformanceTest {
 
         @HaTask(role = Role.MASTER)
         public String master() {
+            return cluster.self().id();
+        }
+
+        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 2))
+        public String masterWithRetry() {
             return cluster.self().id();
         }
     }
@@ -283,11 +289,13 @@ abstract class HostileRecordsConformanceTest {
         long epoch = nodes.mastership(nodes.masterId()).heldEpoch();
 
         write(wrong);
-        callsGoOn();
         if (wrong.place().startsWith("master") || wrong.place().equals("epoch")) {
-            // Any write to this record deposes the master.
+            // Any write to this record deposes the master, which interrupts the call that is running just then.
+            callsGoOn(Desk::masterWithRetry);
             await().until(() ->
                     Stream.of("n1", "n2").anyMatch(id -> nodes.mastership(id).heldEpoch() > epoch));
+        } else {
+            callsGoOn();
         }
         callsGoOn();
 
@@ -325,7 +333,7 @@ abstract class HostileRecordsConformanceTest {
         assertThat(nodes.masterId()).isEqualTo(next);
 
         logged.clear();
-        await().during(Duration.ofSeconds(3)).untilAsserted(this::callsGoOn);
+        await().during(Duration.ofSeconds(3)).untilAsserted(() -> callsGoOn());
         assertThat(logged.stream().map(ILoggingEvent::getFormattedMessage)).hasSizeLessThan(4);
     }
 
@@ -363,10 +371,15 @@ abstract class HostileRecordsConformanceTest {
     }
 
     private void callsGoOn() {
+        callsGoOn(Desk::master);
+    }
+
+    private void callsGoOn(Function<Desk, String> masterTask) {
         for (String id : List.of("n1", "n2")) {
             Desk desk = nodes.bean(id, Desk.class);
             assertThat(desk.any()).isIn("n1", "n2");
-            assertThatCode(() -> assertThat(desk.master()).isIn("n1", "n2")).doesNotThrowAnyException();
+            assertThatCode(() -> assertThat(masterTask.apply(desk)).isIn("n1", "n2"))
+                    .doesNotThrowAnyException();
         }
     }
 }
