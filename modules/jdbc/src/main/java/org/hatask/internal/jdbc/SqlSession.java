@@ -74,6 +74,25 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
         return withStatement(template, parameters, PreparedStatement::executeUpdate);
     }
 
+    /**
+     * Inserts the rows with one statement. Unlike a {@link #batch}, this has a timeout on every database, and needs no option of the driver.
+     *
+     * @param insertInto the template up to the end of its columns
+     * @param values the template for one row, in parentheses. No parameter may be a list
+     */
+    public void insertRows(String insertInto, String values, List<Map<String, Object>> rows) throws SQLException {
+        String allValues = String.join(", ", Collections.nCopies(rows.size(), templates.sql(values)));
+        try (PreparedStatement statement =
+                connection.prepareStatement(templates.sql(insertInto) + " VALUES " + allValues)) {
+            setTimeout(statement);
+            int index = 1;
+            for (Map<String, Object> row : rows) {
+                index = bind(statement, index, templates.parsed(values), new MapSqlParameterSource(row));
+            }
+            statement.executeUpdate();
+        }
+    }
+
     /** Returns whether the statement returns a row. */
     public boolean exists(String template, Map<String, ?> parameters) throws SQLException {
         return !query(template, parameters, row -> true).isEmpty();
@@ -153,7 +172,7 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
             }
             setPlanCaching(statement, sql);
             for (T item : items) {
-                bind(statement, templates.parsed(template), new MapSqlParameterSource(parameters.apply(item)));
+                bind(statement, 1, templates.parsed(template), new MapSqlParameterSource(parameters.apply(item)));
                 statement.addBatch();
             }
             statement.executeBatch();
@@ -172,7 +191,7 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             setTimeout(statement);
             setPlanCaching(statement, sql);
-            bind(statement, parsed, source);
+            bind(statement, 1, parsed, source);
             return callback.run(statement);
         }
     }
@@ -235,13 +254,16 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
         return source;
     }
 
-    private void bind(PreparedStatement statement, ParsedSql parsed, SqlParameterSource source) throws SQLException {
-        int index = 1;
+    /** Binds the parameters from the first index on, and returns the next free index. */
+    private int bind(PreparedStatement statement, int first, ParsedSql parsed, SqlParameterSource source)
+            throws SQLException {
+        int index = first;
         for (Object value : NamedParameterUtils.buildValueArray(parsed, source, null)) {
             for (Object element : value instanceof List<?> list ? list : List.of(value)) {
                 bindValue(statement, index++, element);
             }
         }
+        return index;
     }
 
     private void bindValue(PreparedStatement statement, int index, Object value) throws SQLException {

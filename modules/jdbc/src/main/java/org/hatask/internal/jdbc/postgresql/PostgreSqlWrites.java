@@ -72,11 +72,6 @@ final class PostgreSqlWrites implements WriteStrategy {
     private static final String INSERT_BATCH = BatchTable.INSERT + " ON CONFLICT (id) DO NOTHING";
 
     @Override
-    public int rowsPerInsert() {
-        return SqlSession.MAX_LIST;
-    }
-
-    @Override
     public void insertRows(SqlSession session, String insertInto, List<Column> columns, List<Map<String, Object>> rows)
             throws SQLException {
         String elements = Column.join(columns, column -> "unnest(" + array(column) + ")");

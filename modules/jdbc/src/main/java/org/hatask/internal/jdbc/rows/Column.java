@@ -278,6 +278,17 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
         return values;
     }
 
+    /** Returns the number of characters in the text columns of a task, before any encryption. */
+    public static long textLength(TaskRecord task) {
+        long length = 0;
+        for (Column column : ALL) {
+            if (column.value.apply(task) instanceof String text) {
+                length += text.length();
+            }
+        }
+        return length;
+    }
+
     /** Returns the columns that are not null in all of these results of {@link #values}. */
     public static List<Column> usedBy(List<Column> columns, List<Map<String, Object>> rows) {
         List<Column> used = new ArrayList<>();

@@ -283,9 +283,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             return stored;
         }
         // A task with an idempotency key may wait for another transaction, and would block its whole commit group.
-        if (tasks.size() == 1
-                && tasks.get(0).idempotencyKey() == null
-                && WriteStrategy.of(connections.dialect()).rowsPerInsert() > 1) {
+        if (tasks.size() == 1 && tasks.get(0).idempotencyKey() == null) {
             return List.of(groupCommit.submit(tasks.get(0)));
         }
         return tasks.stream().anyMatch(task -> task.idempotencyKey() != null)
@@ -355,7 +353,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private List<TaskRecord> insert(List<TaskRecord> tasks) {
         // The store's own transactions see every committed task, so no search on another connection is needed.
         TaskInsertion insertion = new TaskInsertion(tasks, connections.encryptedColumns(), ids -> List.of());
-        return insertion.isOneStatement(connections.dialect())
+        return insertion.isOneStatement()
                 ? connections.runAutoCommit(insertion::write)
                 : connections.runInTransaction(insertion::write);
     }

@@ -19,7 +19,6 @@ import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.Sql;
-import org.hatask.internal.jdbc.statements.TaskDialect;
 
 /**
  * Inserts new tasks, except those whose {@link IdempotencyKey} is already stored. The first task that was stored with a
@@ -33,6 +32,12 @@ final class TaskInsertion {
      * after its idempotency key was found, which is then inserted again.
      */
     static final int MAX_ATTEMPTS = 3;
+
+    /**
+     * The maximum length of the texts in a statement with several rows, in characters. After encoding and encryption, that is about
+     * one megabyte at most, and far below the default {@code max_allowed_packet} of MySQL and MariaDB.
+     */
+    private static final int MAX_STATEMENT_LENGTH = 250_000;
 
     static final String INSERT_KEY = """
             INSERT INTO {keys} (cluster, task, idempotency_key, id) VALUES ({cluster}, :task, :key, :id)
@@ -67,10 +72,10 @@ final class TaskInsertion {
         }
     }
 
-    boolean isOneStatement(TaskDialect dialect) {
+    boolean isOneStatement() {
         return firstByIdempotencyKey.isEmpty()
                 && tasks.stream().noneMatch(task -> Lane.hasKey(task.flow()))
-                && tasks.size() <= WriteStrategy.of(dialect).rowsPerInsert();
+                && perStatement(tasks).size() == 1;
     }
 
     /** Returns the stored task for each submitted task: the task itself, or the earlier task with its idempotency key. */
@@ -118,20 +123,41 @@ final class TaskInsertion {
             List<TaskRecord> tasks,
             Function<TaskRecord, Map<String, Object>> values)
             throws SQLException {
-        for (List<TaskRecord> part : SqlSession.partition(tasks)) {
+        for (List<TaskRecord> part : perStatement(tasks)) {
             List<Map<String, Object>> rows = part.stream().map(values).toList();
             List<Column> used = Column.usedBy(columns, rows);
             String insertInto = "INSERT INTO " + table + " (cluster, " + Column.join(used, Column::name) + ")";
             if (rows.size() == 1) {
-                session.update(insertInto + valuesOf(used), rows.get(0));
+                session.update(insertInto + " VALUES " + valuesOf(used), rows.get(0));
             } else {
                 WriteStrategy.of(session.dialect()).insertRows(session, insertInto, used, rows);
             }
         }
     }
 
+    /** Divides the tasks into the rows of each statement. A very long task has a statement of its own. */
+    private static List<List<TaskRecord>> perStatement(List<TaskRecord> tasks) {
+        if (tasks.size() == 1) {
+            return List.of(tasks);
+        }
+        List<List<TaskRecord>> statements = new ArrayList<>();
+        List<TaskRecord> rows = new ArrayList<>();
+        long length = 0;
+        for (TaskRecord task : tasks) {
+            long added = Column.textLength(task);
+            if (statements.isEmpty() || rows.size() == SqlSession.MAX_LIST || length + added > MAX_STATEMENT_LENGTH) {
+                rows = new ArrayList<>();
+                statements.add(rows);
+                length = 0;
+            }
+            rows.add(task);
+            length += added;
+        }
+        return statements;
+    }
+
     static String valuesOf(List<Column> columns) {
-        return " VALUES ({cluster}, " + Column.join(columns, column -> ":" + column.name()) + ")";
+        return "({cluster}, " + Column.join(columns, column -> ":" + column.name()) + ")";
     }
 
     /** Inserts the missing idempotency keys, and returns the task that owns each of them. */

@@ -26,19 +26,14 @@ public interface WriteStrategy {
         return dialect instanceof Provider provider ? provider.writes() : STANDARD;
     }
 
-    /** Returns how many rows {@link #insertRows} inserts in one statement. */
-    default int rowsPerInsert() {
-        return 1;
-    }
-
     /**
-     * Inserts several tasks.
+     * Inserts several tasks with one statement.
      *
      * @param insertInto the start of the statement, which lists {@code cluster} and the columns
      */
     default void insertRows(SqlSession session, String insertInto, List<Column> columns, List<Map<String, Object>> rows)
             throws SQLException {
-        session.batch(insertInto + TaskInsertion.valuesOf(columns), rows, row -> row);
+        session.insertRows(insertInto, TaskInsertion.valuesOf(columns), rows);
     }
 
     /** Inserts the row of a batch. Returns false if its id exists; the transaction then stays usable. */

@@ -31,6 +31,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -204,7 +205,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             JdbcTaskStore store = open(recorded, settings());
             store.workers().register("w.1", "n1", "i1", Duration.ofHours(1));
             IntStream.of(1, 8, 32).forEach(size -> processBatch(store, size));
-            Set<String> first = Set.copyOf(recording.statements);
+            Set<String> first = withOneRowPerInsert(recording.statements);
             assertThat(first).hasSizeBetween(15, 50);
 
             // Longer than the two seconds for which PostgreSQL's plans are kept.
@@ -213,8 +214,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                 processBatch(store, 2 + round * 7 % 30);
             }
 
-            assertThat(recording.statements).isSubsetOf(first);
+            assertThat(withOneRowPerInsert(recording.statements)).isSubsetOf(first);
         }
+    }
+
+    /** Without arrays, the text of an insert has one tuple for each row. That list cannot be padded. */
+    private static Set<String> withOneRowPerInsert(Set<String> statements) {
+        return statements.stream()
+                .map(sql -> sql.replaceAll("VALUES (\\([^)]+\\))(, \\1)+", "VALUES $1"))
+                .collect(Collectors.toSet());
     }
 
     private void processBatch(JdbcTaskStore store, int size) {
