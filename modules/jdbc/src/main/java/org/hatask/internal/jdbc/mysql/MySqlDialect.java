@@ -245,6 +245,18 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
                 .get(0);
     }
 
+    /**
+     * Only the syntax for several tables allows an index hint. If a secondary index has all columns of the conditions, the database scans
+     * a small table despite the hint. So the statement also names a column that is in no index.
+     */
+    @Override
+    public void deleteTasks(SqlSession session, String table, List<String> ids) throws SQLException {
+        String delete = "DELETE %1$s FROM %1$s {primaryKey} WHERE id IN (:ids) AND claim_no IS NOT NULL";
+        for (List<String> part : SqlSession.partition(ids)) {
+            session.update(delete.formatted(table), Map.of("ids", part));
+        }
+    }
+
     /** For a list, MySQL may also read other rows, and wait for their locks. */
     @Override
     public void deleteSignals(SqlSession session, List<Long> ids) throws SQLException {

@@ -125,6 +125,11 @@ public interface TaskDialect extends Dialect {
         return session.query(insert, row, result -> result.getLong(1)).get(0);
     }
 
+    /** Deletes tasks that this transaction has locked, from {@code {tasks}} or {@code {history}}. Waits for the lock of no other row. */
+    default void deleteTasks(SqlSession session, String table, List<String> ids) throws SQLException {
+        session.batch("DELETE FROM " + table + " WHERE id = :id", ids, id -> Map.of("id", id));
+    }
+
     /** Deletes signals without waiting for the uncommitted signals of other transactions. */
     default void deleteSignals(SqlSession session, List<Long> ids) throws SQLException {
         session.update("DELETE FROM {signals} WHERE id IN (:ids)", Map.of("ids", ids));

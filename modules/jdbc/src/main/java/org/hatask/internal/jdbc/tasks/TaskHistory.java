@@ -13,6 +13,7 @@ import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.statements.Sql;
+import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.jspecify.annotations.Nullable;
 
@@ -65,11 +66,6 @@ record TaskHistory(TaskStoreConnections connections) {
     private static final List<Table> TABLES = List.of(
             Table.of("{history}", "task_history_ended", "cluster", new Sql(d -> d.filter("state <> 'QUARANTINED'"))),
             Table.of("{tasks}", "task_ended", "cluster, dismissed", new Sql(d -> "{dismissed}")));
-
-    // One id per statement: for a list, MariaDB would scan a small table, even with an index hint.
-    private static final String DELETE_FROM = "DELETE FROM %s WHERE id = :id";
-
-    static final String DELETE = DELETE_FROM.formatted("{tasks}");
 
     /** Keeps an idempotency key that a {@link TaskReplacement} has passed on to another task. */
     private static final String DELETE_KEY =
@@ -147,7 +143,7 @@ record TaskHistory(TaskStoreConnections connections) {
                 .toList();
         session.batch(DELETE_KEY, idempotencyKeys, row -> row);
         List<String> ids = expired.stream().map(Expired::id).toList();
-        session.batch(DELETE_FROM.formatted(table.name()), ids, id -> Map.of("id", id));
+        TaskDialect.of(session).deleteTasks(session, table.name(), ids);
         return ids;
     }
 }

@@ -24,6 +24,7 @@ import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
 import org.hatask.internal.jdbc.statements.Sql;
+import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.jspecify.annotations.Nullable;
 
@@ -156,7 +157,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static void moveToHistory(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)
             throws SQLException {
         TaskInsertion.insertIntoHistory(session, tasks, encrypted);
-        session.batch(TaskHistory.DELETE, tasks, task -> Map.of("id", task.id()));
+        TaskDialect.of(session).deleteTasks(session, "{tasks}", ids(tasks));
     }
 
     /** Repeats a write that has failed because the history already has one of the ids, after quarantining such tasks. */

@@ -12,7 +12,10 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
@@ -112,13 +115,55 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
         }
     }
 
+    @Test
+    void tasksThatExceedOnePacketTogetherAreStoredAllOrNone() {
+        try (HikariDataSource limited = newPool(server.dataSource("maxAllowedPacket=1000000"))) {
+            JdbcTaskStore store = open(limited, settings());
+            List<TaskRecord> tasks = IntStream.range(0, 10)
+                    .mapToObj(i -> task("mail").arguments("€".repeat(100_000)).build(store))
+                    .toList();
+            List<TaskRecord> withDuplicate =
+                    Stream.concat(tasks.stream(), Stream.of(tasks.get(0))).toList();
+
+            assertThatThrownBy(() -> store.submit(withDuplicate)).hasMessageContaining("Duplicate");
+            assertThat(ids("ha_task")).isEmpty();
+
+            store.submit(tasks);
+            assertThat(ids("ha_task")).hasSameSizeAs(tasks);
+        }
+    }
+
+    @Test
+    void concurrentSubmissionsShareAStatement() {
+        RecordingDataSource recording = new RecordingDataSource(dataSource());
+        try (HikariDataSource recorded = newPool(recording)) {
+            JdbcTaskStore store = open(recorded, settings());
+            store.afterPropertiesSet();
+            CountDownLatch allSubmitting = new CountDownLatch(1);
+            recording.beforeStatement = () -> await(allSubmitting);
+            long before = statements("insert");
+
+            List<Thread> submitters = IntStream.range(0, 10)
+                    .mapToObj(i -> task("mail").build(newest))
+                    .map(task -> new Thread(() -> store.submit(List.of(task))))
+                    .toList();
+            submitters.forEach(Thread::start);
+            eventually(() -> assertThat(submitters).allMatch(thread -> LockSupport.getBlocker(thread) != null));
+            allSubmitting.countDown();
+
+            eventually(() -> assertThat(ids("ha_task")).hasSameSizeAs(submitters));
+            assertThat(statements("insert") - before).isLessThan(submitters.size());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {2, 7, 40, 120})
-    void manyTasksNeedOneUpdateAndDoNotWaitForAnOpenSubmission(int count) {
+    void manyTasksNeedOneUpdateAndOneDeleteAndDoNotWaitForAnOpenSubmission(int count) {
         register("w.1");
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
-            long before = updateStatements();
+            long updatesBefore = statements("update");
+            long deletesBefore = statements("delete_multi");
 
             assertThat(inOtherThread(() -> {
                         newest.submit(IntStream.range(0, count)
@@ -130,12 +175,14 @@ class MariaDbTaskStoreTest extends DatabaseServerTaskStoreTest {
                     }))
                     .hasSize(count);
 
-            assertThat(updateStatements() - before).isOne();
+            assertThat(statements("update") - updatesBefore).isOne();
+            assertThat(statements("delete_multi") - deletesBefore).isOne();
         });
     }
 
-    private long updateStatements() {
-        return jdbc.queryForObject("SHOW GLOBAL STATUS LIKE 'Com_update'", (row, number) -> row.getLong(2));
+    /** Returns how many statements of this kind the server has run. */
+    private long statements(String kind) {
+        return jdbc.queryForObject("SHOW GLOBAL STATUS LIKE 'Com_" + kind + "'", (row, number) -> row.getLong(2));
     }
 
     @Test
