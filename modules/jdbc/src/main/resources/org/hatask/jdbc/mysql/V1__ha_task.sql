@@ -57,16 +57,20 @@ CREATE TABLE IF NOT EXISTS ha_task (
     keyed            BOOLEAN GENERATED ALWAYS AS (key_hash IS NOT NULL) STORED,
     unresolved       BOOLEAN GENERATED ALWAYS AS (failed_at IS NOT NULL AND state <> 'QUARANTINED') STORED,
     dismissed        BOOLEAN GENERATED ALWAYS AS (state = 'FAILED' AND failed_at IS NULL) STORED,
+    -- These columns never change in a task without a time to live and a key, so its claim does not rewrite their indexes.
+    expiring         BOOLEAN GENERATED ALWAYS AS (waiting AND expires_at IS NOT NULL) STORED,
+    in_lane          BOOLEAN GENERATED ALWAYS AS (waiting AND keyed) STORED,
+    keyed_state      VARCHAR(100) GENERATED ALWAYS AS (CASE WHEN keyed THEN state END) STORED,
     CHECK (state IN ('STAGED', 'PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED', 'FAILED', 'QUARANTINED')),
     INDEX ha_task_state (cluster, state, task, submitted_at, id),
     INDEX ha_task_ready (cluster, waiting, task, keyed, priority, due_at),
-    INDEX ha_task_expires (cluster, waiting, expires_at),
+    INDEX ha_task_expires (cluster, expiring, expires_at),
     INDEX ha_task_failed (cluster, unresolved, task, failed_at),
     INDEX ha_task_ended (cluster, dismissed, batch_id, task, ended_at),
-    INDEX ha_task_in_lane (cluster, waiting, key_hash, task, priority, due_at, place),
+    INDEX ha_task_in_lane (cluster, in_lane, key_hash, task, priority, due_at, place),
     INDEX ha_task_order (cluster, dismissed, key_hash, task, place),
     INDEX ha_task_place (ordered, place),
-    INDEX ha_task_by_key (cluster, key_hash, task, state, submitted_at, id),
+    INDEX ha_task_by_key (cluster, key_hash, task, keyed_state, submitted_at, id),
     INDEX ha_task_unreadable (cluster, unreadable_group, due_at, submitted_at),
     INDEX ha_task_in_batch (batch_id, batch_index)
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;

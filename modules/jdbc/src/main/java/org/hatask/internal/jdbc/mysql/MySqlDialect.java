@@ -9,6 +9,7 @@ import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -208,6 +209,16 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
     }
 
     // Task store
+
+    /** Every index has an entry for every task. With these columns, a claim rewrites only the entries of features that the task uses. */
+    @Override
+    public Map<String, String> indexConditions() {
+        Map<String, String> conditions = new HashMap<>(TaskDialect.super.indexConditions());
+        conditions.put("expiring", "expiring = TRUE");
+        conditions.put("inLane", "in_lane = TRUE");
+        conditions.put("keyedState", "keyed_state");
+        return conditions;
+    }
 
     @Override
     public String primaryKeyHint() {

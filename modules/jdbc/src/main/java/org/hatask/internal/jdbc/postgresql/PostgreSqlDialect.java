@@ -1,5 +1,7 @@
 package org.hatask.internal.jdbc.postgresql;
 
+import static java.util.Map.entry;
+
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -213,16 +215,18 @@ public final class PostgreSqlDialect
     @Override
     public Map<String, String> indexConditions() {
         String waiting = "state IN ('PENDING', 'RETRY_WAIT')";
-        return Map.of(
-                "keyed", "(key_hash IS NOT NULL)",
-                "waiting", waiting,
-                "ready", waiting + " AND due_at >= '-infinity'",
-                "inLane", waiting + " AND due_at <= 'infinity'",
-                "unresolved", "failed_at IS NOT NULL AND state <> 'QUARANTINED'",
-                "dismissed", "state = 'FAILED' AND failed_at IS NULL",
-                "notDismissed", "(state <> 'FAILED' OR failed_at IS NOT NULL)",
-                "byState", "submitted_at >= '-infinity'",
-                "byExpiry", "keep_until > '-infinity'");
+        return Map.ofEntries(
+                entry("keyed", "(key_hash IS NOT NULL)"),
+                entry("waiting", waiting),
+                entry("ready", waiting + " AND due_at >= '-infinity'"),
+                entry("expiring", waiting),
+                entry("inLane", waiting + " AND due_at <= 'infinity'"),
+                entry("keyedState", "state"),
+                entry("unresolved", "failed_at IS NOT NULL AND state <> 'QUARANTINED'"),
+                entry("dismissed", "state = 'FAILED' AND failed_at IS NULL"),
+                entry("notDismissed", "(state <> 'FAILED' OR failed_at IS NOT NULL)"),
+                entry("byState", "submitted_at >= '-infinity'"),
+                entry("byExpiry", "keep_until > '-infinity'"));
     }
 
     /** Puts a hidden limit inside a visible one. The planner takes a hidden limit for a tenth of all rows, and would compile the plan. */

@@ -1,5 +1,7 @@
 package org.hatask.internal.jdbc.statements;
 
+import static java.util.Map.entry;
+
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -29,16 +31,18 @@ public interface TaskDialect extends Dialect {
 
     /** Returns the placeholders for the conditions of the script's indexes. By default, generated columns hold their results. */
     default Map<String, String> indexConditions() {
-        return Map.of(
-                "keyed", "keyed",
-                "waiting", "waiting = TRUE",
-                "ready", "waiting = TRUE",
-                "inLane", "waiting = TRUE",
-                "unresolved", "unresolved = TRUE",
-                "dismissed", "dismissed = TRUE",
-                "notDismissed", "dismissed = FALSE",
-                "byState", "TRUE",
-                "byExpiry", "TRUE");
+        return Map.ofEntries(
+                entry("keyed", "keyed"),
+                entry("waiting", "waiting = TRUE"),
+                entry("ready", "waiting = TRUE"),
+                entry("expiring", "waiting = TRUE"),
+                entry("inLane", "waiting = TRUE"),
+                entry("keyedState", "state"),
+                entry("unresolved", "unresolved = TRUE"),
+                entry("dismissed", "dismissed = TRUE"),
+                entry("notDismissed", "dismissed = FALSE"),
+                entry("byState", "TRUE"),
+                entry("byExpiry", "TRUE"));
     }
 
     default String primaryKeyHint() {

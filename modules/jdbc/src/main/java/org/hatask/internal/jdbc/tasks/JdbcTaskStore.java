@@ -112,7 +112,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private static final Sql SELECT_EXPIRED =
             new Sql(d -> d.first(":atMost", """
             SELECT id, %s FROM {tasks} {index task_expires}
-            WHERE cluster = {cluster} AND {waiting} AND expires_at BETWEEN {earliest} AND {now} AND %s
+            WHERE cluster = {cluster} AND {expiring} AND expires_at BETWEEN {earliest} AND {now} AND %s
             ORDER BY {fixed cluster, waiting} expires_at
             """.formatted(PAYLOAD_BYTES, d.filter("{outdated} AND {decryptable}"))));
 

@@ -145,7 +145,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     private static final Sql PAGE_OF_KEY =
             new Sql(d -> d.first(":atMost", """
             SELECT submitted_at, id FROM {table} {keyIndex}
-            WHERE cluster = {cluster} AND key_hash = :key AND task = :task AND state = {state} %s
+            WHERE cluster = {cluster} AND key_hash = :key AND task = :task AND {keyedState} = {state} %s
             ORDER BY {fixed cluster, key_hash, task, state} submitted_at DESC, id DESC
             """.formatted(beforePosition(d, "submitted_at"))));
 
@@ -186,6 +186,7 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
         return query.replace("{state}", "'" + state + "'")
                 .replace("{table}", inHistory ? "{history}" : "{tasks}")
                 .replace("{stateIndex}", inHistory ? "{index task_history_state}" : "{index task_state}")
+                .replace("{keyedState}", inHistory ? "state" : "{keyedState}")
                 .replace("{keyIndex}", inHistory ? "{index task_history_by_key}" : "{index task_by_key}");
     }
 
