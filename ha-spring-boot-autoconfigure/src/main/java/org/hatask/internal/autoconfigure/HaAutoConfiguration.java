@@ -2,7 +2,6 @@ package org.hatask.internal.autoconfigure;
 
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -39,6 +38,7 @@ import org.hatask.internal.node.ShutdownDeadline;
 import org.hatask.internal.node.WorkerKeepAlive;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.supervision.Supervisor;
+import org.hatask.internal.text.Durations;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -189,7 +189,7 @@ public class HaAutoConfiguration {
     @Bean
     ClusterParts haClusterParts(HaProperties properties, ClusterAccess access, ConfigurableApplicationContext context) {
         Duration connectWait = access.server() == null
-                ? Collections.min(List.of(properties.coordination().sessionTimeout(), MAX_DATABASE_WAIT))
+                ? Durations.min(properties.coordination().sessionTimeout(), MAX_DATABASE_WAIT)
                 : properties.zookeeper().connectionTimeout();
         return new ClusterParts(
                 settings(properties, context),
