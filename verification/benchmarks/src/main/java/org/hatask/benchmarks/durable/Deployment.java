@@ -88,6 +88,20 @@ final class Deployment implements AutoCloseable {
         }
     }
 
+    /** Replaces all nodes, and keeps the database. */
+    void restartNodes() throws Exception {
+        stopNodes();
+        nextNumber = DurableProcess.SUBMITTER;
+        scaleTo(options.workers());
+    }
+
+    /** Stops the nodes in an orderly way, so that a profiler can write its output. */
+    private void stopNodes() throws Exception {
+        List<ChildProcess> running = List.copyOf(processes.values());
+        processes.clear();
+        Concurrently.run(running.size(), index -> running.get(index).close());
+    }
+
     private ChildProcess startProcess(int number) throws IOException {
         String name = product.option() + "-" + DurableProcess.name(number);
         List<String> javaOptions = new ArrayList<>(List.of("-Xms512m", "-Xmx512m"));
@@ -144,8 +158,8 @@ final class Deployment implements AutoCloseable {
         awaitSubmissions();
     }
 
-    void submitTasks(long tasks) throws IOException {
-        startSubmissions(Load.PLAIN, Duration.ofHours(1).toMillis(), tasks, FULL_SPEED);
+    void submitTasks(long tasks, Load load) throws IOException {
+        startSubmissions(load, Duration.ofHours(1).toMillis(), tasks, FULL_SPEED);
         awaitSubmissions();
     }
 
@@ -241,13 +255,11 @@ final class Deployment implements AutoCloseable {
         ChildProcess.awaitCompilersIdle(List.copyOf(processes.values()), timeout);
     }
 
-    /** Stops the nodes in an orderly way, so that a profiler can write its output. */
     @Override
     public void close() throws Exception {
         try (server;
                 pool) {
-            List<ChildProcess> running = List.copyOf(processes.values());
-            Concurrently.run(running.size(), index -> running.get(index).close());
+            stopNodes();
         } finally {
             Files.delete(logFile);
         }

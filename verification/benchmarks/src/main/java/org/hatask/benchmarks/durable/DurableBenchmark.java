@@ -20,7 +20,7 @@ public final class DurableBenchmark {
 
     private static final List<Product> MYSQL_PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);
     private static final List<String> MYSQL_SCENARIOS =
-            List.of("first-minute", "throughput", "latency", "idle", "kill", "scaling");
+            List.of("cold", "throughput", "latency", "idle", "kill", "scaling");
 
     /**
      * @param threads the executing threads of each worker

@@ -10,6 +10,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +23,7 @@ import org.hatask.benchmarks.durable.DurableBenchmark.Options;
 final class Scenarios {
 
     /** The scenarios that run before the warm-up. */
-    private static final List<String> COLD = List.of("first-minute", "soak");
+    private static final List<String> COLD = List.of("cold", "soak");
 
     /** In the order in which they run. The last ones replace workers, whose JIT compilers have to start again. */
     private static final List<String> WARM =
@@ -33,7 +34,8 @@ final class Scenarios {
 
     private static final int WARM_UP_BURST_MILLIS = 2000;
     private static final Duration WARM_COMPILER_CPU_PER_TASK = Duration.ofNanos(5000);
-    private static final int FIRST_MINUTE_INTERVALS = 4;
+    private static final int UNMEASURED_COLD_TASKS = 10_000;
+    private static final int MEASURED_COLD_TASKS = 20_000;
     private static final int UNMEASURED_LATENCY_TASKS = 10;
     private static final int OPEN_TRANSACTION_INTERVALS = 10;
     private static final List<Integer> WORKER_COUNTS = List.of(1, 2, 4, 8);
@@ -126,7 +128,7 @@ final class Scenarios {
 
     private void run(String name) throws Exception {
         switch (name) {
-            case "first-minute" -> measureFirstMinute();
+            case "cold" -> measureCold();
             case "soak" -> new Soak(deployments.get(0)).run(settings.minutes(), settings.rate());
             case "throughput" -> measureThroughput();
             case "latency" -> measureLatency();
@@ -139,28 +141,35 @@ final class Scenarios {
         }
     }
 
-    /** Measures plain tasks at full speed on nodes that have not executed a task yet. */
-    private void measureFirstMinute() throws Exception {
-        ResultTable table = table("plain tasks/s after the start");
-        int intervalSeconds = 60 / FIRST_MINUTE_INTERVALS;
-        for (Deployment deployment : select(Product.HA_TASK, Product.DB_SCHEDULER)) {
-            long start = System.nanoTime();
-            deployment.startSubmissions(Load.PLAIN, 60_000, Long.MAX_VALUE, Deployment.FULL_SPEED);
-            for (int second = 0; second < 60; second += intervalSeconds) {
-                measureInterval(
-                        deployment,
-                        intervalSeconds * 1000L,
-                        table,
-                        second + " to " + (second + intervalSeconds) + " s");
+    /** Measures each load at full speed on new nodes, whose JIT compilers are still busy. */
+    private void measureCold() throws Exception {
+        ResultTable table = table("tasks/s, cold");
+        for (int round = 1; round <= options.rounds(); round++) {
+            for (Load load : options.loads()) {
+                for (Deployment deployment : select(Product.HA_TASK, Product.DB_SCHEDULER)) {
+                    if (deployment.loads().contains(load)) {
+                        table.add(deployment.product().title(), load.title(), measureNewNodes(deployment, load));
+                    }
+                }
             }
-            table.add(
-                    deployment.product().title(),
-                    "the first minute",
-                    deployment.log().started() * 1e9 / (System.nanoTime() - start));
-            deployment.awaitSubmissions();
-            deployment.awaitCompletion();
-            deployment.awaitCompilersIdle(SETTLING_TIME);
         }
+    }
+
+    /** Returns the tasks per second between two starts. The nodes' first tasks do not count. */
+    private double measureNewNodes(Deployment deployment, Load load) throws Exception {
+        TaskLog log = deployment.log();
+        if (log.submitted() > 0) {
+            deployment.restartNodes();
+        }
+        long first = log.submitted() + UNMEASURED_COLD_TASKS;
+        deployment.submitTasks(UNMEASURED_COLD_TASKS + MEASURED_COLD_TASKS, load);
+        deployment.awaitCompletion();
+        LongSummaryStatistics starts =
+                LongStream.range(first, log.submitted()).map(log::startedNanos).summaryStatistics();
+        double perSecond = MEASURED_COLD_TASKS * 1e9 / (starts.getMax() - starts.getMin());
+        progress(deployment, "%s on new nodes: %.0f/s", load.option(), perSecond);
+        deployment.awaitCompilersIdle(SETTLING_TIME);
+        return perSecond;
     }
 
     /** Alternates between the loads, until the JIT compilers have almost no work or the time is over. */
@@ -362,7 +371,7 @@ final class Scenarios {
             for (int round = 1; round <= settings.kills(); round++) {
                 deployment.scaleTo(Math.max(2, options.workers()));
                 long task = log.submitted();
-                deployment.submitTasks(1);
+                deployment.submitTasks(1, Load.PLAIN);
                 log.awaitStarts();
                 Thread.sleep(SETTLING_TIME.toMillis());
                 String role = deployment.roleOfWorker(task);
@@ -397,7 +406,7 @@ final class Scenarios {
                 deployment.awaitCompilersIdle(Duration.ofSeconds(5));
                 int threads = workers * options.threads();
                 long first = log.submitted();
-                deployment.submitTasks((long) waves * threads);
+                deployment.submitTasks((long) waves * threads, Load.PLAIN);
                 deployment.awaitCompletion();
                 long[] starts = LongStream.range(first, log.submitted())
                         .map(log::startedNanos)
