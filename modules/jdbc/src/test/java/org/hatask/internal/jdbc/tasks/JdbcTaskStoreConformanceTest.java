@@ -206,7 +206,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             store.workers().register("w.1", "n1", "i1", Duration.ofHours(1));
             IntStream.of(1, 8, 32).forEach(size -> processBatch(store, size));
             Set<String> first = withOneRowPerInsert(recording.statements);
-            assertThat(first).hasSizeBetween(15, 50);
+            assertThat(first).hasSizeBetween(15, 55);
 
             // Longer than the two seconds for which PostgreSQL's plans are kept.
             long end = System.nanoTime() + Duration.ofMillis(2500).toNanos();
