@@ -155,7 +155,7 @@ final class Scenarios {
         }
     }
 
-    /** Returns the tasks per second between two starts. The nodes' first tasks do not count. */
+    /** Returns the tasks per second on nodes that have just started. Their first tasks do not count. */
     private double measureNewNodes(Deployment deployment, Load load) throws Exception {
         TaskLog log = deployment.log();
         if (log.submitted() > 0) {
