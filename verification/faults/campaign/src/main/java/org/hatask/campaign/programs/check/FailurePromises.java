@@ -153,10 +153,8 @@ record FailurePromises(History history, List<Violation> violations) {
         if (attempt.end().isEmpty()) {
             return declaration.timeout().isPresent();
         }
-        // The outcome reaches HA Task a moment after the last event, and the timeout may pass in that moment.
-        boolean nearTimeout = attempt.last().remainingMillis() < 1000;
         boolean snoozed = attempt.endedWith(Kind.SNOOZED) && attempt.wasUndisturbed();
-        return nearTimeout || !(attempt.last().stopped() || snoozed);
+        return attempt.last().mayTimeOut() || !(attempt.last().stopped() || snoozed);
     }
 
     private static boolean mayHaveCrashed(Optional<Attempt> started) {

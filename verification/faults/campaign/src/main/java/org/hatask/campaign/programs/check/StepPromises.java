@@ -1,5 +1,7 @@
 package org.hatask.campaign.programs.check;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.util.List;
 import org.hatask.NodeLoss;
 import org.hatask.campaign.programs.history.Attempt;
@@ -8,6 +10,7 @@ import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.Heartbeat;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
+import org.hatask.campaign.programs.scenario.Instruction;
 
 /** Checks steps, checkpoints and snoozes, with which a task continues where an earlier attempt has ended. */
 record StepPromises(History history, List<Violation> violations) {
@@ -25,6 +28,9 @@ record StepPromises(History history, List<Violation> violations) {
             attempt.events(Kind.CHECKPOINT_STORED)
                     .forEach(stored -> later.forEach(next -> aLaterAttemptStartsAtTheCheckpoint(stored, next)));
             aShutdownEndsAnAttemptBetweenTwoSteps(attempt);
+            if (attempt.endedWith(Kind.SNOOZED)) {
+                later.stream().findFirst().ifPresent(next -> aSnoozedTaskWaitsForItsDelay(attempt, next));
+            }
         }
     }
 
@@ -47,6 +53,23 @@ record StepPromises(History history, List<Violation> violations) {
                     "A later attempt continues from the checkpoint.",
                     later + " has missed the checkpoint at " + stored.position() + ".",
                     later));
+        }
+    }
+
+    /** A lost claim, a stop or a timeout discards a snooze. {@code runNow} and a manual retry end it. */
+    private void aSnoozedTaskWaitsForItsDelay(Attempt snoozed, Attempt next) {
+        Event end = snoozed.last();
+        Instruction.Snooze snooze =
+                (Instruction.Snooze) history.program(snoozed).instructions().get(end.position());
+        long due = end.time() + MILLISECONDS.toNanos(snooze.millis());
+        if (next.startedAt() > end.time()
+                && next.startedAt() < due - SubmissionPromises.CLOCK_TOLERANCE
+                && snoozed.wasUndisturbed()
+                && !end.stopped()
+                && !end.mayTimeOut()
+                && !history.mayHaveBeenMadeDue(snoozed.taskId())
+                && !history.hasFailedAfter(snoozed)) {
+            violations.add(Violation.of("A snoozed task does not start early.", next + " was not due.", next));
         }
     }
 

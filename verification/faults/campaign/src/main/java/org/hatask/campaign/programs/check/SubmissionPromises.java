@@ -17,7 +17,7 @@ import org.hatask.campaign.programs.scenario.Program;
 record SubmissionPromises(History history, List<Violation> violations) {
 
     /** A node computes the due time from a reading of the database's clock, which arrives late on a slow machine. */
-    private static final long TOLERANCE = SECONDS.toNanos(2);
+    static final long CLOCK_TOLERANCE = SECONDS.toNanos(2);
 
     void check() {
         history.submissions().forEach(submission -> {
@@ -63,10 +63,10 @@ record SubmissionPromises(History history, List<Violation> violations) {
         long due = submission.answer().time().from()
                 + submission.operation().delay().toNanos();
         Interval request = new Interval(
-                submission.answer().time().from() - TOLERANCE,
+                submission.answer().time().from() - CLOCK_TOLERANCE,
                 submission.answer().time().to());
         history.attemptsOf(submission.program()).stream()
-                .filter(attempt -> attempt.startedAt() < due - TOLERANCE)
+                .filter(attempt -> attempt.startedAt() < due - CLOCK_TOLERANCE)
                 .filter(attempt -> history.processes().stream().allMatch(process -> process.hadNoGap(request)))
                 .filter(attempt -> !history.mayHaveBeenMadeDue(attempt.taskId()))
                 .filter(attempt -> history.failures(attempt.taskId()).isEmpty())

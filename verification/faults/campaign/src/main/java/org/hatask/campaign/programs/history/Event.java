@@ -24,6 +24,11 @@ public record Event(
         return remainingMillis == 0;
     }
 
+    /** Returns whether the timeout may pass in the moment that an outcome needs to reach HA Task after this event. */
+    public boolean mayTimeOut() {
+        return remainingMillis < 1000;
+    }
+
     public enum Kind {
         /** The method has started at the position of its checkpoint. */
         STARTED,

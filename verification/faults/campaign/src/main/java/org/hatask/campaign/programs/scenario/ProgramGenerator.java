@@ -3,6 +3,7 @@ package org.hatask.campaign.programs.scenario;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.campaign.programs.scenario.Instruction.OnInterrupt;
 
@@ -35,13 +36,16 @@ final class ProgramGenerator {
         for (int length = dice.between(1, depth == 0 ? 6 : 2); length > 0; length--) {
             instructions.add(dice.oneOf(choices).get());
         }
+        if (mayRunSteps(task) && task.timeout().isEmpty() && dice.chance(0.1)) {
+            instructions.addAll(dice.between(0, instructions.size()), longSeriesOfSteps());
+        }
         instructions.add(dice.between(0, instructions.size()), new Instruction.Write());
         return new Program(id, task.name(), "k" + dice.between(1, KEYS), List.copyOf(instructions));
     }
 
     private List<Supplier<Instruction>> choices(Declaration task, int depth) {
         List<Supplier<Instruction>> choices = new ArrayList<>(List.of(Instruction.Write::new, () -> work(task)));
-        if (round.has(Feature.STEPS) && !task.isTransactional()) {
+        if (mayRunSteps(task)) {
             // Twice, because the rules for steps need several of them in one program.
             choices.add(() -> step(task));
             choices.add(() -> step(task));
@@ -50,7 +54,8 @@ final class ProgramGenerator {
             choices.add(() -> new Instruction.Checkpoint(dice.chance(0.5)));
         }
         if (round.has(Feature.SNOOZES)) {
-            choices.add(() -> new Instruction.Snooze(dice.between(0, 2), dice.oneOf(0, 100, 1500)));
+            // Only the longest delay exceeds the checker's tolerance for clocks.
+            choices.add(() -> new Instruction.Snooze(dice.between(0, 2), dice.oneOf(0, 100, 1500, 4000)));
         }
         if (round.has(Feature.EXCEPTIONS)) {
             choices.add(() -> new Instruction.Throw(failures(task)));
@@ -79,6 +84,17 @@ final class ProgramGenerator {
 
     private OnInterrupt onInterrupt() {
         return dice.oneOf(OnInterrupt.THROW, OnInterrupt.RETURN);
+    }
+
+    private boolean mayRunSteps(Declaration task) {
+        return round.has(Feature.STEPS) && !task.isTransactional();
+    }
+
+    /** Lasts some seconds, so that a shutdown or a hand-over meets an attempt that still has steps to run. */
+    private List<Instruction> longSeriesOfSteps() {
+        return Stream.<Instruction>generate(() -> new Instruction.Step(dice.between(500, 1500), 0, dice.chance(0.3)))
+                .limit(dice.between(5, 12))
+                .toList();
     }
 
     private Instruction step(Declaration task) {

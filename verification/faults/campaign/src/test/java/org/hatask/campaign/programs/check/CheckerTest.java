@@ -38,7 +38,8 @@ class CheckerTest {
             0,
             Optional.empty(),
             false);
-    private static final Program PROGRAM = new Program("p1", TASK.name(), "k1", List.of(new Instruction.Write()));
+    private static final Program PROGRAM =
+            new Program("p1", TASK.name(), "k1", List.of(new Instruction.Snooze(1, 10_000), new Instruction.Write()));
 
     private final List<Event> events = new ArrayList<>();
     private final List<Heartbeat> heartbeats = new ArrayList<>();
@@ -98,11 +99,25 @@ class CheckerTest {
         assertThat(brokenPromises()).noneMatch(promise -> promise.contains("appears in the status"));
     }
 
+    @Test
+    void aSnoozeIsKeptUnlessItsNodeCouldNotStoreIt() {
+        runs(10, 11, Event.Kind.SNOOZED);
+        commitsIn(runs(17, 18));
+        assertThat(brokenPromises()).singleElement().asString().contains("snoozed task");
+
+        standsStill(12, 15);
+        assertThat(brokenPromises()).isEmpty();
+    }
+
     /** Adds an attempt that returns, and returns its number. */
     private int runs(int from, int to) {
+        return runs(from, to, Event.Kind.RETURNED);
+    }
+
+    private int runs(int from, int to, Event.Kind end) {
         attempts++;
         events.add(event(from, Event.Kind.STARTED));
-        events.add(event(to, Event.Kind.RETURNED));
+        events.add(event(to, end));
         return attempts;
     }
 
@@ -112,7 +127,7 @@ class CheckerTest {
     }
 
     private void commitsIn(int attempt) {
-        rows.add(new Rows.Written(PROGRAM.id(), 0, "t1", attempt));
+        rows.add(new Rows.Written(PROGRAM.id(), 1, "t1", attempt));
     }
 
     private void standsStill(int from, int to) {
