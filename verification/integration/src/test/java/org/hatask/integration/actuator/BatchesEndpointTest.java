@@ -21,7 +21,9 @@ import org.hatask.integration.EndpointClient;
 import org.hatask.integration.StoreInternals;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
+import org.hatask.internal.durable.admin.TaskPage;
 import org.hatask.internal.jdbc.rows.BatchColumns;
+import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
@@ -221,6 +223,34 @@ class BatchesEndpointTest {
             assertThat(rest.has("next")).isFalse();
         } finally {
             jdbc.update("DELETE FROM ha_batch WHERE id LIKE 'zz-%'");
+        }
+    }
+
+    @Test
+    void theSearchForFailedChildrenEndsAtTheStartOfTheBatch() throws Exception {
+        BROKEN.add("closed");
+        String id = submit("closed");
+        awaitState(id, "SUCCEEDED");
+        JdbcTemplate jdbc = new JdbcTemplate(nodes.bean("n1", DataSource.class));
+        String columns = Column.join(Column.ALL, Column::name);
+        String copies = Column.join(Column.ALL, column -> switch (column.name()) {
+            case "id" -> "'old-' || n";
+            case "submitted_at" -> "DATEADD(HOUR, -1, submitted_at)";
+            case "batch_id", "batch_index", "provisional" -> "NULL";
+            default -> column.name();
+        });
+        jdbc.update(
+                "INSERT INTO ha_task (cluster, %s) SELECT cluster, %s".formatted(columns, copies)
+                        + " FROM ha_task, SYSTEM_RANGE(1, ?) r(n) WHERE batch_id = ? AND state = 'FAILED'",
+                TaskPage.MAX_EXAMINED,
+                id);
+        try {
+            JsonNode detail = endpoint.get("/batches/" + id);
+
+            assertThat(detail.get("failures")).hasSize(1);
+            assertThat(detail.has("next")).isFalse();
+        } finally {
+            jdbc.update("DELETE FROM ha_task WHERE id LIKE 'old-%'");
         }
     }
 

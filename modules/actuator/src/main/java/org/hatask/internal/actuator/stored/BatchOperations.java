@@ -70,23 +70,23 @@ public final class BatchOperations {
         if (children != null && !children.equalsIgnoreCase("failed")) {
             throw invalid("'children' must be failed. Leave the parameter out to select all batches.");
         }
-        boolean needsFailure = children != null;
+        boolean onlyWithFailures = children != null;
         int atMost = pageSize(limit, StoreRequests.DEFAULT_PAGE_SIZE);
         Set<BatchState> states = StoreRequests.states(BatchState.class, state);
         TaskQuery.Position position = position(after);
         return read(
                 manager,
-                List.of("batches", states, needsFailure, String.valueOf(position), atMost),
-                () -> page(states, needsFailure, position, atMost));
+                List.of("batches", states, onlyWithFailures, String.valueOf(position), atMost),
+                () -> page(states, onlyWithFailures, position, atMost));
     }
 
     private BatchPage page(
-            Set<BatchState> states, boolean needsFailure, TaskQuery.@Nullable Position after, int atMost) {
+            Set<BatchState> states, boolean onlyWithFailures, TaskQuery.@Nullable Position after, int atMost) {
         // No index has the number of failed children, so the node filters a bounded list.
-        int maxExamined = needsFailure ? TaskQuery.MAX : atMost;
+        int maxExamined = onlyWithFailures ? TaskQuery.MAX : atMost;
         List<BatchStatus> listed = manager.batches().list(states, after, maxExamined);
         List<BatchStatus> found = listed.stream()
-                .filter(batch -> !needsFailure || batch.failed() > 0)
+                .filter(batch -> !onlyWithFailures || batch.failed() > 0)
                 .limit(atMost)
                 .toList();
         String next = found.size() == atMost
@@ -115,8 +115,12 @@ public final class BatchOperations {
     private BatchDetail detail(BatchStatus batch, TaskQuery.@Nullable Position after) {
         // Searching the failed tasks instead of the children bounds the cost for a batch of any size.
         TaskReads reads = manager.reads();
+        // A child is submitted when its batch releases it, so the search ends at the older tasks.
+        Instant start = batch.createdAt().minus(FilterParameters.CLOCK_TOLERANCE);
         TaskPage page = TaskPage.find(
-                reads::list,
+                query -> reads.list(query).stream()
+                        .takeWhile(task -> task.submittedAt().isAfter(start))
+                        .toList(),
                 new TaskFilter(null, FilterParameters.FAILED, null, null, false, null),
                 task -> task.batch() != null && task.batch().batchId().equals(batch.id()),
                 after == null ? endOf(batch) : after,

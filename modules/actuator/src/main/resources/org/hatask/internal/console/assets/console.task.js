@@ -22,16 +22,16 @@ export const taskView = {
   parent: () => ({ href: url('tasks'), text: 'Tasks' }),
   async load({ id }) {
     const detail = await readSubject(`/durable/${encodeURIComponent(id)}`);
-    return detail && { ...detail, started: await loadFailedBatch(detail) };
+    return detail && { ...detail, failedBatch: await loadFailedBatch(detail) };
   },
   tools: ({ data, now }) => data && [
-    stateBadge(data.task.state), data.started && badge('bad', 'CHILDREN FAILED'), taskCommands(data.task, now, data.hasCheckpoint), deleteCommand(data),
+    stateBadge(data.task.state), data.failedBatch && badge('bad', 'CHILDREN FAILED'), taskCommands(data.task, now, data.hasCheckpoint), deleteCommand(data),
   ],
   render({ data, now }) {
     if (data === null) {
       return empty('There is no stored task with this id. A finished task is deleted when its retention ends, or by an operator.');
     }
-    return data && [details(data, now), failure(data), data.started && failedChildren(data.started, now), values(data), steps(data), attempts(data, now)];
+    return data && [details(data, now), failure(data), data.failedBatch && failedChildren(data.failedBatch, now), values(data), steps(data), attempts(data, now)];
   },
 };
 
