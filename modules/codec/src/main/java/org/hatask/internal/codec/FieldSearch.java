@@ -36,7 +36,7 @@ public final class FieldSearch {
      * Returns whether a field has the value, or is a container with the value. Returns false for corrupt input.
      *
      * @param name the name of the field, in upper or lower case
-     * @param value the whole text of a string, a number or a literal
+     * @param value the whole text of a string, a number or a literal, in upper or lower case
      */
     public static boolean matches(String stored, String name, String value) {
         try (JsonParser json = JSON.createParser(stored)) {
@@ -53,7 +53,7 @@ public final class FieldSearch {
     /** Reads the current value, and returns whether that is the wanted value or a container with that value. */
     private boolean readValue() throws IOException {
         if (json.currentToken().isScalarValue()) {
-            return value.equals(json.getText());
+            return value.equalsIgnoreCase(json.getText());
         }
         int number = structureCount++;
         boolean hasValue = json.hasToken(JsonToken.START_ARRAY) ? readItems() : readFields();
@@ -76,7 +76,10 @@ public final class FieldSearch {
         return hasValue;
     }
 
-    /** Returns whether the object only adds a type name to the wanted value, or refers to a container with that value. */
+    /**
+     * Looks for the wanted field in an object. Returns whether the object wraps the wanted value, as a type name or a typed id such as
+     * {@code OrderId(long value)} does, or refers to a container with that value.
+     */
     private boolean readFields() throws IOException {
         boolean hasValue = false;
         while (!json.nextValue().isStructEnd()) {
@@ -84,7 +87,7 @@ public final class FieldSearch {
             if (field.equals(StateWriter.REFERENCE)) {
                 hasValue = json.getIntValue() >= 0 && containers.get(json.getIntValue());
             } else if (readValue()) {
-                hasValue |= field.equals(StateWriter.VALUE);
+                hasValue |= field.equals(StateWriter.VALUE) || field.equals("value");
                 isFound |= field.equalsIgnoreCase(name);
             }
         }

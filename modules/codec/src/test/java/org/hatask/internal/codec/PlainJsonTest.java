@@ -27,6 +27,8 @@ class PlainJsonTest {
 
     record Item(String name, Object detail) {}
 
+    record OrderId(long value) {}
+
     record Nothing() {}
 
     private static String write(Object value) throws Exception {
@@ -104,6 +106,7 @@ class PlainJsonTest {
                 Arguments.of(new Item("a", 14L), true),
                 Arguments.of(new Item("a", "14"), true),
                 Arguments.of(new Item("a", new BigDecimal("14")), true),
+                Arguments.of(new Item("a", new OrderId(14)), true),
                 Arguments.of(new Item("a", shared), true),
                 Arguments.of(List.of(shared, new Item("a", shared)), true),
                 Arguments.of(List.of(new Item("a", new Item("b", 14))), true),

@@ -118,6 +118,7 @@ class TextSearchTest {
 
         assertThat(found("task=order", "search=orderId=14")).containsExactly(exact);
         assertThat(found("task=order", "search=note = \"anna maria\"")).containsExactly(exact);
+        assertThat(found("task=order", "search=note=Anna Maria")).containsExactly(exact);
         assertThat(found("task=order", "search=note=anna")).isEmpty();
         assertThat(found("task=order", "search=\"orderId=14\"")).containsExactly(mention);
     }

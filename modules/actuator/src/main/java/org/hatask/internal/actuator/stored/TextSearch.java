@@ -59,7 +59,7 @@ record TextSearch(TaskPage page, Extent extent) {
 
         private final TaskLoader loader;
         private final TaskFilter filter;
-        private final Predicate<TaskRecord> test;
+        private final Predicate<TaskRecord> hasText;
         private Extent extent;
 
         TextExaminer(TaskLoader loader, TaskFilter filter, String text) {
@@ -67,12 +67,12 @@ record TextSearch(TaskPage page, Extent extent) {
             this.filter = filter;
             Matcher field = FIELD.matcher(text);
             if (field.matches()) {
-                test = task -> TaskValues.hasField(task, field.group(1), unquote(field.group(2)));
+                hasText = task -> TaskValues.hasField(task, field.group(1), unquote(field.group(2)));
                 extent = new Extent(0, 0, null, field.group(1));
             } else {
                 Pattern pattern = Pattern.compile(
                         unquote(text), Pattern.LITERAL | Pattern.CASE_INSENSITIVE | Pattern.UNICODE_CASE);
-                test = task -> TaskValues.anyMatches(task, pattern.asPredicate());
+                hasText = task -> TaskValues.anyMatches(task, pattern.asPredicate());
                 extent = new Extent(0, 0, null, null);
             }
         }
@@ -86,7 +86,7 @@ record TextSearch(TaskPage page, Extent extent) {
         public boolean matches(TaskRecord task) {
             int skipped = task.arguments().isEmpty() ? 1 : 0;
             extent = new Extent(extent.tasks() + 1, extent.skipped() + skipped, task.submittedAt(), extent.field());
-            return filter.test(task) && test.test(task);
+            return filter.test(task) && hasText.test(task);
         }
     }
 }
