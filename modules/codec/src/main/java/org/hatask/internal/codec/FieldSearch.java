@@ -77,20 +77,25 @@ public final class FieldSearch {
     }
 
     /**
-     * Looks for the wanted field in an object. Returns whether the object wraps the wanted value, as a type name or a typed id such as
-     * {@code OrderId(long value)} does, or refers to a container with that value.
+     * Looks for the wanted field in an object. Returns whether the wanted value is all that the object holds, as in
+     * {@code OrderId(long id)}, or whether the object refers to a container with that value.
      */
     private boolean readFields() throws IOException {
         boolean hasValue = false;
+        boolean hasOtherValue = false;
         while (!json.nextValue().isStructEnd()) {
             String field = json.currentName();
             if (field.equals(StateWriter.REFERENCE)) {
                 hasValue = json.getIntValue() >= 0 && containers.get(json.getIntValue());
+            } else if (field.equals(StateWriter.TYPE)) {
+                json.skipChildren();
             } else if (readValue()) {
-                hasValue |= field.equals(StateWriter.VALUE) || field.equals("value");
+                hasValue = true;
                 isFound |= field.equalsIgnoreCase(name);
+            } else {
+                hasOtherValue = true;
             }
         }
-        return hasValue;
+        return hasValue && !hasOtherValue;
     }
 }

@@ -27,7 +27,9 @@ class PlainJsonTest {
 
     record Item(String name, Object detail) {}
 
-    record OrderId(long value) {}
+    record OrderId(long id) {}
+
+    record Price(long value, String currency) {}
 
     record Nothing() {}
 
@@ -113,6 +115,7 @@ class PlainJsonTest {
                 Arguments.of(new TreeMap<>(Map.of("a", 1, "Detail", 14L)), true),
                 Arguments.of(new Item("14", 140), false),
                 Arguments.of(new Item("a", "order 14"), false),
+                Arguments.of(new Item("a", new Price(14, "EUR")), false),
                 Arguments.of(new Item("a", new Item("14", null)), false),
                 Arguments.of(new TreeMap<>(Map.of("detail", 1, "other", 14)), false));
     }
