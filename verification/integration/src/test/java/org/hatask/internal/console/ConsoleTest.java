@@ -1248,7 +1248,7 @@ class ConsoleTest {
             resize(width);
             picture(what);
             assertThat(browser.evaluate("""
-                    [...document.querySelectorAll('html, section, dialog, tbody th, td')]
+                    [...document.querySelectorAll('html, section, dialog, .trace, tbody th, td')]
                       .filter(each => each.scrollWidth > each.clientWidth + (each.matches('td') ? 12 : 0) // The gap between cells.
                         || each.dataset.label === 'Message' && each.firstChild.clientHeight > 150
                         || each.clientWidth > 0 && each.clientWidth < 60 && each.innerText.length > 12)
