@@ -44,7 +44,7 @@ async function loadFailedBatch({ startedBatchId }) {
 /** Renders the failures of a batch. The node searches a part of all failed tasks, so a page can be empty although older children have failed. */
 export function failedChildren({ batch: { id, failed: count, total }, failures, next }, now, after) {
   const none = next ? 'No failed child is on this page. Older pages may have some.' : after ? 'No older failed child is stored.'
-    : `No failed child is stored.${count > 0 ? ' A child also counts as failed if its own batch has failed.' : ''}`;
+    : `No failed child is stored.${count > 0 ? ' The count includes children that were cancelled or deleted after their failure, and children whose own batch has failed.' : ''}`;
   return section({ id: 'failures', title: 'Failed children', note: count > 0 && link(batchUrl(id), `${number(count)} of ${number(total)} in the batch`) },
     failures.length > 0 ? taskTable(failures, now) : empty(none),
     pages(after, next, position => url('batches/batch', { id, after: position })));
