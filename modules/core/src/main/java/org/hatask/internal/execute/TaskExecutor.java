@@ -99,14 +99,14 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
     private volatile boolean closed;
-    private volatile RunListener runListener = (task, outcome, tookNanos) -> {};
+    private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
 
     /**
      * Receives the outcome of each attempt whose method was called, before the caller does. A failure after a new step is left out,
      * because the task has advanced on this node. Must not block.
      */
     public interface RunListener {
-        void finished(TaskDefinition task, Outcome outcome, long tookNanos);
+        void finished(Attempt attempt, Outcome outcome, long tookNanos);
     }
 
     /** Wraps the call of a task's method. */
@@ -431,7 +431,7 @@ public final class TaskExecutor implements AutoCloseable {
             waitLimit.recordRun(task.name(), tookNanos, nanoTime.getAsLong());
         }
         if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
-            runListener.finished(task, reported, tookNanos);
+            runListener.finished(runningAttempt.details(), reported, tookNanos);
         }
         runningAttempts.remove(runningAttempt);
         runningAttempt.complete(outcome);

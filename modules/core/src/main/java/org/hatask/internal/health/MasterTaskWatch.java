@@ -2,10 +2,13 @@ package org.hatask.internal.health;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
@@ -14,6 +17,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.ClassUtils;
 
 /**
  * Finds the {@code MASTER} tasks whose attempts on this node keep failing or do not return. No other node can run these tasks, so the
@@ -25,7 +29,7 @@ public final class MasterTaskWatch {
     /** So many failures in a row, or hanging calls, are unlikely to be single cases. */
     private static final int MANY = 5;
 
-    /** After this time a call counts as hanging, unless its task declares a longer time. */
+    /** After this time a call counts as late, unless its task declares a longer time. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     /** A streak is no longer reported after this time without a further failure. */
@@ -37,14 +41,22 @@ public final class MasterTaskWatch {
     /** Timeouts that lie closer together can be the end of one peak. */
     private static final Duration SHORTEST_HANG = Duration.ofSeconds(3);
 
-    /** The attempts of one task that have failed since its last success. */
-    private static final class Streak {
+    /** A call that takes so many times as long as usual for its task is not just a long call. */
+    private static final int TIMES_USUAL_DURATION = 10;
 
-        /** Only the status uses this: the retries of one stored task can time out again and again without blocking other calls. */
+    private static final boolean SPRING_WEB_PRESENT =
+            ClassUtils.isPresent("org.springframework.web.ErrorResponse", MasterTaskWatch.class.getClassLoader());
+
+    /** The calls of one task that have failed since its last success, for the status. Rejected requests are left out. */
+    private static final class FailedCalls {
+
+        /** The retries of stored tasks can time out again and again without blocking other calls. */
         final boolean ofStoredTask;
 
+        /** The ids of the first {@link #MANY} calls. */
+        final Set<String> ids = new HashSet<>();
+
         String how = "";
-        int length;
         long lastAt;
 
         /** Whether the attempts from {@link #firstAt} on have timed out. Otherwise they have thrown. */
@@ -52,7 +64,38 @@ public final class MasterTaskWatch {
 
         long firstAt;
 
-        /** Whether one of those attempts ran for its whole timeout. Under overload, attempts lose their time in a queue instead. */
+        FailedCalls(boolean ofStoredTask) {
+            this.ofStoredTask = ofStoredTask;
+        }
+
+        void add(String id, String newHow, boolean isTimeout, long now) {
+            boolean isSameKind = !ids.isEmpty() && timedOut == isTimeout;
+            // A reported text stays the same, because each change is a write of the member record.
+            how = isSameKind && areMany() ? how : newHow;
+            firstAt = isSameKind && isRecent(now) ? firstAt : now;
+            if (!areMany()) {
+                ids.add(id);
+            }
+            timedOut = isTimeout;
+            lastAt = now;
+        }
+
+        boolean areMany() {
+            return ids.size() >= MANY;
+        }
+
+        boolean isRecent(long now) {
+            return now - lastAt < REPORTED_FOR.toNanos();
+        }
+    }
+
+    /** The attempts of one task that have failed since its last success, as evidence against this node. */
+    private static final class Streak {
+
+        String how = "";
+        long lastAt;
+
+        /** Whether one of the latest timeouts in a row took the whole time. Under overload, attempts lose their time in a queue instead. */
         boolean hangs;
 
         /** The failures from {@link #evidenceFrom} on. They count against the node until any {@code MASTER} task succeeds. */
@@ -60,15 +103,7 @@ public final class MasterTaskWatch {
 
         long evidenceFrom;
 
-        Streak(boolean ofStoredTask) {
-            this.ofStoredTask = ofStoredTask;
-        }
-
         void add(String newHow, boolean isTimeout, boolean ranWholeTimeout, long now) {
-            boolean isSameKind = length > 0 && timedOut == isTimeout;
-            // A reported text stays the same, because each change is a write of the member record.
-            how = isSameKind && length >= MANY ? how : newHow;
-            firstAt = isSameKind && isRecent(now) ? firstAt : now;
             boolean isHang = isTimeout && (hangs || ranWholeTimeout);
             boolean isFromEarlierMastership = evidence >= MANY && !isRecent(now);
             if (evidence == 0 || isHang != hangs || isFromEarlierMastership) {
@@ -76,8 +111,7 @@ public final class MasterTaskWatch {
                 evidenceFrom = now;
             }
             evidence++;
-            length++;
-            timedOut = isTimeout;
+            how = newHow;
             hangs = isHang;
             lastAt = now;
         }
@@ -88,29 +122,51 @@ public final class MasterTaskWatch {
     }
 
     private final Map<String, Streak> streaks = new HashMap<>();
+    private final Map<String, FailedCalls> failedCalls = new HashMap<>();
+    private final Function<String, @Nullable Duration> usualDuration;
     private @Nullable Long lastSuccessAt;
 
+    /** @param usualDuration returns how long the recent successes of a task took on this node, or null if there are none */
+    public MasterTaskWatch(Function<String, @Nullable Duration> usualDuration) {
+        this.usualDuration = usualDuration;
+    }
+
     /** Adds the outcome of an attempt of any kind that this node has executed. */
-    public void recordRun(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+    public void recordRun(TaskDefinition task, String taskId, Outcome outcome, long tookNanos, long now) {
         if (task.role() != Role.MASTER) {
             return;
         }
         synchronized (this) {
             if (outcome instanceof Outcome.Succeeded) {
                 streaks.remove(task.name());
+                failedCalls.remove(task.name());
                 streaks.values().forEach(streak -> streak.evidence = 0);
                 lastSuccessAt = now;
             } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
                 streak(task).add(FailureStreak.describe(failed), false, false, now);
+                if (!isRejectedRequest(task, failed.error())) {
+                    failedCalls(task).add(taskId, FailureStreak.describe(failed), false, now);
+                }
             } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
                 boolean ranWholeTimeout = FailureStreak.ranWholeTimeout(task, tookNanos);
                 streak(task).add(FailureStreak.describeTimeouts(task), true, ranWholeTimeout, now);
+                failedCalls(task).add(taskId, FailureStreak.describeTimeouts(task), true, now);
             }
         }
     }
 
     private Streak streak(TaskDefinition task) {
-        return streaks.computeIfAbsent(task.name(), name -> new Streak(task.isStored()));
+        return streaks.computeIfAbsent(task.name(), name -> new Streak());
+    }
+
+    private FailedCalls failedCalls(TaskDefinition task) {
+        return failedCalls.computeIfAbsent(task.name(), name -> new FailedCalls(task.isStored()));
+    }
+
+    /** Returns whether the application declares the exception as its answer to a bad request. */
+    private static boolean isRejectedRequest(TaskDefinition task, Throwable error) {
+        return task.retry().noRetryFor().stream().anyMatch(type -> type.isInstance(error))
+                || (SPRING_WEB_PRESENT && ClientErrors.includes(error));
     }
 
     /** Returns whether many attempts of any tasks have recently failed, and none has succeeded since. */
@@ -150,10 +206,10 @@ public final class MasterTaskWatch {
     public synchronized Map<String, MasterTaskProblem> problems(List<OpenAttempt> attempts, long now) {
         boolean nothingSucceeds = lastSuccessAt == null || now - lastSuccessAt >= PATIENCE.toNanos();
         TreeMap<String, MasterTaskProblem> problems = new TreeMap<>();
-        streaks.forEach((task, streak) -> {
-            if (streak.length >= MANY && streak.isRecent(now)) {
-                boolean hangs = streak.timedOut && streak.lastAt - streak.firstAt >= PATIENCE.toNanos();
-                problems.put(task, new MasterTaskProblem(streak.how, hangs && nothingSucceeds && !streak.ofStoredTask));
+        failedCalls.forEach((task, calls) -> {
+            if (calls.areMany() && calls.isRecent(now)) {
+                boolean hangs = calls.timedOut && calls.lastAt - calls.firstAt >= PATIENCE.toNanos();
+                problems.put(task, new MasterTaskProblem(calls.how, hangs && nothingSucceeds && !calls.ofStoredTask));
             }
         });
         // The calls in the queue count too, because they may wait behind one hanging call of their key.
@@ -162,20 +218,34 @@ public final class MasterTaskWatch {
                 .filter(attempt -> !attempt.task().isStored())
                 .filter(attempt -> attempt.age().compareTo(allowedTime(attempt.task())) >= 0)
                 .toList();
+        Set<TaskDefinition> hanging =
+                late.stream().filter(this::hangs).map(OpenAttempt::task).collect(Collectors.toSet());
+        boolean manyHang =
+                late.stream().map(OpenAttempt::task).filter(hanging::contains).count() >= MANY;
         for (OpenAttempt attempt : late) {
             Duration allowed = allowedTime(attempt.task());
             if (attempt.runningFor().compareTo(allowed) >= 0) {
-                problems.put(
+                problems.merge(
                         attempt.task().name(),
                         new MasterTaskProblem(
                                 "has not returned for more than " + Durations.format(allowed),
-                                late.size() >= MANY && nothingSucceeds));
+                                manyHang && nothingSucceeds && hanging.contains(attempt.task())),
+                        (known, added) -> known.blocking() ? known : added);
             }
         }
         while (problems.size() > MAX_TASKS) {
             problems.pollLastEntry();
         }
         return problems;
+    }
+
+    /** Returns whether the attempt runs longer than its task declares, or far longer than usual. */
+    private boolean hangs(OpenAttempt attempt) {
+        TaskDefinition task = attempt.task();
+        Duration declared = Durations.min(task.timeout(), task.runLimits().slowAfter());
+        Duration usual = usualDuration.apply(task.name());
+        Duration limit = usual == null ? declared : Durations.min(declared, usual.multipliedBy(TIMES_USUAL_DURATION));
+        return attempt.runningFor().compareTo(Durations.max(limit, allowedTime(task))) >= 0;
     }
 
     private static Duration allowedTime(TaskDefinition task) {

@@ -131,10 +131,10 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         executor = newExecutor(observer, tests);
         watchdog = new StuckTaskWatchdog(executor, () -> self().id(), health::isNodeResponsible);
         verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
-        MasterTaskWatch masterTasks = new MasterTaskWatch();
-        executor.reportRunsTo((task, outcome, tookNanos) -> {
-            verdict.recordRun(task, outcome, tookNanos);
-            masterTasks.recordRun(task, outcome, tookNanos, System.nanoTime());
+        MasterTaskWatch masterTasks = new MasterTaskWatch(executor::usualDuration);
+        executor.reportRunsTo((attempt, outcome, tookNanos) -> {
+            verdict.recordRun(attempt.task(), outcome, tookNanos);
+            masterTasks.recordRun(attempt.task(), attempt.taskId(), outcome, tookNanos, System.nanoTime());
         });
         marks = new MarkPublisher(this, verdict, masterTasks, context, idleSleep);
         memoryPort = network == null ? null : new MemoryPort(network);

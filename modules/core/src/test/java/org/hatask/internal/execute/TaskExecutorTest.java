@@ -198,7 +198,7 @@ class TaskExecutorTest {
     @Test
     void aFailureAfterANewStepIsNoEvidenceAgainstTheNode() throws Exception {
         List<Outcome> reported = new CopyOnWriteArrayList<>();
-        executor.reportRunsTo((task, outcome, tookNanos) -> reported.add(outcome));
+        executor.reportRunsTo((finished, outcome, tookNanos) -> reported.add(outcome));
         Journal runsStep = journalThatRunsSteps();
         Journal skipsStep = Mockito.mock(Journal.class);
 

@@ -6,10 +6,13 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.Limit;
+import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskKey;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
@@ -18,6 +21,10 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
+import org.springframework.http.HttpStatus;
+import org.springframework.web.bind.annotation.ResponseStatus;
+import org.springframework.web.client.HttpClientErrorException;
+import org.springframework.web.server.ResponseStatusException;
 
 /** Runs in simulated time. */
 class MasterTaskWatchTest {
@@ -26,7 +33,14 @@ class MasterTaskWatchTest {
     private static final Outcome SUCCEEDED = new Outcome.Succeeded(null);
     private static final Outcome TIMED_OUT = new Outcome.Unknown("timeout", true);
 
+    @ResponseStatus(HttpStatus.CONFLICT)
+    @SuppressWarnings("serial")
+    static class SoldOut extends RuntimeException {}
+
     static class Desk {
+        @HaTask(role = Role.MASTER, retry = @Retry(maxAttempts = 3, noRetryFor = IllegalArgumentException.class))
+        public void order() {}
+
         @HaTask(role = Role.MASTER)
         public void settle() {}
 
@@ -48,13 +62,14 @@ class MasterTaskWatchTest {
 
     private final TaskDefinition settle = Tasks.of(Desk.class, "settle");
     private final TaskDefinition quick = Tasks.of(Desk.class, "quick");
-    private final MasterTaskWatch watch = new MasterTaskWatch();
+    private final Map<String, Duration> usual = new HashMap<>();
+    private final MasterTaskWatch watch = new MasterTaskWatch(usual::get);
     private long now = -7;
 
     private void runEverySecond(int times, TaskDefinition task, Outcome outcome) {
         for (int i = 0; i < times; i++) {
             now += Duration.ofSeconds(1).toNanos();
-            watch.recordRun(task, outcome, task.timeout().toNanos(), now);
+            watch.recordRun(task, "call" + now, outcome, task.timeout().toNanos(), now);
         }
     }
 
@@ -84,7 +99,60 @@ class MasterTaskWatchTest {
     }
 
     @Test
+    void theRetriesOfACallCountAgainstTheNodeButNotInTheReport() {
+        for (int attempt = 0; attempt < 12; attempt++) {
+            watch.recordRun(settle, "call" + attempt % 4, FAILED, 0, now);
+        }
+
+        assertThat(problems()).isEmpty();
+        assertThat(watch.keepsFailing(now)).isTrue();
+    }
+
+    @Test
+    void rejectedRequestsCountAgainstTheNodeButNotInTheReport() {
+        TaskDefinition order = Tasks.of(Desk.class, "order");
+        for (Exception rejection : List.of(
+                new ResponseStatusException(HttpStatus.BAD_REQUEST), new SoldOut(), new NumberFormatException())) {
+            runEverySecond(5, order, Outcome.Failed.of(rejection));
+            assertThat(problems()).isEmpty();
+            assertThat(watch.keepsFailing(now)).isTrue();
+        }
+
+        runEverySecond(3, order, Outcome.Failed.of(new ResponseStatusException(HttpStatus.BAD_GATEWAY)));
+        runEverySecond(2, order, Outcome.Failed.of(new HttpClientErrorException(HttpStatus.UNAUTHORIZED)));
+        assertThat(problems()).hasSize(1);
+    }
+
+    @Test
+    void longCallsBlockTheMasterOnlyIfTheirTaskWasMuchFasterOrDeclaresLessTime() {
+        assertThat(problemsWith(5, settle, 70))
+                .extracting(MasterTaskProblem::blocking)
+                .containsExactly(false);
+
+        usual.put(settle.name(), Duration.ofSeconds(20));
+        assertThat(problemsWith(5, settle, 199))
+                .extracting(MasterTaskProblem::blocking)
+                .containsExactly(false);
+        assertThat(problemsWith(5, settle, 200))
+                .extracting(MasterTaskProblem::blocking)
+                .containsExactly(true);
+        assertThat(problemsWith(5, Tasks.of(Desk.class, "export"), 120))
+                .extracting(MasterTaskProblem::blocking)
+                .containsExactly(true);
+    }
+
+    @Test
+    void aLongCallDoesNotHideTheTimeoutsOfItsTask() {
+        runEverySecond(35, settle, TIMED_OUT);
+
+        assertThat(problemsWith(5, settle, 70))
+                .extracting(MasterTaskProblem::blocking)
+                .containsExactly(true);
+    }
+
+    @Test
     void manyHangingCallsBlockTheMasterUnlessAnotherAttemptSucceeds() {
+        usual.put(settle.name(), Duration.ofMillis(50));
         assertThat(problemsWith(100, settle, 29)).isEmpty();
         assertThat(problemsWith(1, settle, 30))
                 .containsExactly(new MasterTaskProblem("has not returned for more than 30s", false));

@@ -83,7 +83,7 @@ class VerdictTest {
     private long now = -7;
     private final FakeHealthGate breakers = new FakeHealthGate();
     private final Verdict verdict = new Verdict(state::view, breakers, () -> now);
-    private final MasterTaskWatch masterTasks = new MasterTaskWatch();
+    private final MasterTaskWatch masterTasks = new MasterTaskWatch(name -> null);
     private final OwnMarks marks = new OwnMarks(verdict, masterTasks);
 
     VerdictTest() {
@@ -94,7 +94,7 @@ class VerdictTest {
         for (int i = 0; i < times; i++) {
             now += tookNanos;
             verdict.recordRun(task, outcome, tookNanos);
-            masterTasks.recordRun(task, outcome, tookNanos, now);
+            masterTasks.recordRun(task, "call" + now, outcome, tookNanos, now);
         }
     }
 
@@ -350,7 +350,7 @@ class VerdictTest {
         run(99, master, TIMED_OUT, SECOND / 2);
         assertThat(marksAfter(0, null).handOver()).as("exceptions and queues").isNull();
         for (int i = 0; i < 99; i++) {
-            masterTasks.recordRun(master, TIMED_OUT, SECOND, now);
+            masterTasks.recordRun(master, "call" + now, TIMED_OUT, SECOND, now);
         }
         assertThat(marksAfter(9, null).handOver()).as("one peak").isNull();
         run(1, master, SUCCEEDED, 0);

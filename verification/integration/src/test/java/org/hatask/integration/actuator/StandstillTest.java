@@ -176,6 +176,10 @@ class StandstillTest {
     @Proof
     void rejectedClaimsASchedulerThatCannotWriteAndHangingMasterCallsAreOutagesUntilTheyEnd() throws Exception {
         startTwoNodes("ha.task-store.type=jdbc", "spring.profiles.active=durable");
+        // Without a fast call before them, the hanging calls could be healthy long ones.
+        repair();
+        cluster.node("n2").bean(Desk.class).settle().join();
+        repaired = new CompletableFuture<>();
         JdbcTemplate jdbc = new JdbcTemplate(cluster.node("n1").bean(DataSource.class));
         jdbc.execute(
                 "ALTER TABLE ha_task ADD CONSTRAINT no_runs CHECK (task <> 'jobs.poll' OR state <> 'PENDING') NOCHECK");
