@@ -173,7 +173,8 @@ class ArchitectureTest {
             .and()
             .haveNameNotMatching(".*\\.transaction\\.Transaction(Scope|Observer|Timeout)(\\$.*)?")
             .and()
-            .haveNameNotMatching(".*\\.(DurableEventListener|DurableListenerFactory|RollbackRule|TransactionalCall)")
+            .haveNameNotMatching(
+                    ".*\\.(DurableEventListener|DurableListenerFactory|HeldConnections|RollbackRule|TransactionalCall)")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.springframework.transaction..");

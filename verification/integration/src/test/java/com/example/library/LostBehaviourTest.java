@@ -2,6 +2,7 @@ package com.example.library;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.micrometer.context.ContextRegistry;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.hatask.HaTask;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,6 +40,12 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.mock.web.MockHttpServletRequest;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.support.OpenEntityManagerInViewInterceptor;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
@@ -47,6 +55,7 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 import org.springframework.transaction.reactive.TransactionalOperator;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.web.context.request.ServletWebRequest;
 import reactor.core.publisher.Mono;
 
 /** Checks the warnings about behaviour that a method loses as a task. Every task runs on another node than its caller. */
@@ -142,6 +151,10 @@ class LostBehaviourTest {
         }
 
         public void lend() {}
+
+        public void browse() {}
+
+        public void show() {}
 
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public void audit() {}
@@ -264,7 +277,7 @@ class LostBehaviourTest {
     }
 
     @Test
-    void onlyADirectCallInsideAWritingTransactionIsReported(CapturedOutput output) {
+    void onlyADirectCallInsideAWritingTransactionIsReportedAsNotJoining(CapturedOutput output) {
         var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
         org.hatask.internal.durable.transaction.Transaction.postProcessor()
                 .postProcessBeforeInitialization(manager, "manager");
@@ -291,7 +304,60 @@ class LostBehaviourTest {
     }
 
     @Test
-    void aMethodThatNeverJoinsItsCallersTransactionIsNotReported(CapturedOutput output) {
+    void theFirstCallThatHoldsAConnectionIsReportedWithItsPool(CapturedOutput output) {
+        try (HikariDataSource pool = pool()) {
+            TransactionTemplate reading = new TransactionTemplate(new DataSourceTransactionManager(pool));
+            reading.setReadOnly(true);
+            desk.browse();
+            reading.executeWithoutResult(status -> desk.remind());
+            assertThat(output).doesNotContain("Task desk.browse is called", "Task desk.remind is called");
+
+            reading.executeWithoutResult(status -> desk.browse());
+            reading.executeWithoutResult(status -> desk.browse());
+        }
+        assertThat(output.toString())
+                .containsOnlyOnce(
+                        "Task desk.browse is called while its caller holds a connection of the connection pool books.");
+    }
+
+    @Test
+    @Extended
+    void withOpenInViewACallIsReportedOnceTheRequestHasUsedTheDatabase(CapturedOutput output) {
+        var jpa = new LocalContainerEntityManagerFactoryBean();
+        var openInView = new OpenEntityManagerInViewInterceptor();
+        var request = new ServletWebRequest(new MockHttpServletRequest());
+        try (HikariDataSource pool = pool()) {
+            jpa.setDataSource(pool);
+            jpa.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+            jpa.setManagedTypes(PersistenceManagedTypes.of());
+            jpa.afterPropertiesSet();
+            openInView.setEntityManagerFactory(jpa.getObject());
+            openInView.preHandle(request);
+            try {
+                desk.show();
+                assertThat(output).doesNotContain("Task desk.show is called");
+
+                new TransactionTemplate(new JpaTransactionManager(jpa.getObject())).executeWithoutResult(status -> {});
+                assertThat(pool.getHikariPoolMXBean().getActiveConnections()).isOne();
+                desk.show();
+            } finally {
+                openInView.afterCompletion(request, null);
+                jpa.destroy();
+            }
+        }
+        assertThat(output)
+                .contains("Task desk.show is called while its caller holds a connection of the connection pool books.");
+    }
+
+    private static HikariDataSource pool() {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl("jdbc:h2:mem:lost-behaviour");
+        pool.setPoolName("books");
+        return pool;
+    }
+
+    @Test
+    void aMethodThatNeverJoinsItsCallersTransactionIsNotReportedAsNotJoining(CapturedOutput output) {
         var manager = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:lost-behaviour"));
 
         new TransactionTemplate(manager).executeWithoutResult(status -> {

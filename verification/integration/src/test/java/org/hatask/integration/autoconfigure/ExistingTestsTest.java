@@ -167,7 +167,7 @@ class ExistingTestsTest {
                     .build()
                     .perform(get("/add"))
                     .andExpect(content().string("total 8"));
-            assertThat(output).doesNotContain("inside a writing transaction");
+            assertThat(output).doesNotContain("inside a writing transaction", "holds a connection");
         }
 
         @Test

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.transaction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import javax.sql.DataSource;
 import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -25,6 +26,11 @@ public final class Transaction {
     private static final boolean SPRING_TX_PRESENT = ClassUtils.isPresent(
             "org.springframework.transaction.support.TransactionSynchronizationManager",
             Transaction.class.getClassLoader());
+
+    static final boolean HIBERNATE_PRESENT =
+            ClassUtils.isPresent("org.hibernate.Session", Transaction.class.getClassLoader())
+                    && ClassUtils.isPresent(
+                            "org.springframework.orm.jpa.EntityManagerHolder", Transaction.class.getClassLoader());
 
     /** How a transaction ended. A rollback to a savepoint is a rollback for everything after the savepoint. */
     public enum Completion {
@@ -65,6 +71,11 @@ public final class Transaction {
     /** Returns whether the Reactor context has a reactive transaction that is not read-only. */
     public static boolean isWriting(ContextView context) {
         return SPRING_TX_PRESENT && TransactionScope.isWriting(context);
+    }
+
+    /** Returns a data source of which the calling thread holds a connection, or null. */
+    static @Nullable DataSource poolOfHeldConnection() {
+        return SPRING_TX_PRESENT ? HeldConnections.findPool() : null;
     }
 
     /** Returns the exception that started a rollback, if the given error reports that this rollback failed. */

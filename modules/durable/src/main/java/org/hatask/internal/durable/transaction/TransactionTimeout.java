@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.ResourceHolderSupport;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
-import org.springframework.util.ClassUtils;
 
 /** Gives the transactions of a stored task the timeout of that task, because an interrupt does not end a statement. Stateless. */
 final class TransactionTimeout {
@@ -20,11 +19,6 @@ final class TransactionTimeout {
 
     /** Drivers and databases keep a timeout as an {@code int} of milliseconds. */
     private static final Duration LONGEST = Duration.ofDays(24);
-
-    private static final boolean HIBERNATE_PRESENT = ClassUtils.isPresent(
-                    "org.hibernate.Session", TransactionTimeout.class.getClassLoader())
-            && ClassUtils.isPresent(
-                    "org.springframework.orm.jpa.EntityManagerHolder", TransactionTimeout.class.getClassLoader());
 
     private TransactionTimeout() {}
 
@@ -48,7 +42,7 @@ final class TransactionTimeout {
                                     .toInstant()
                                     .isAfter(Instant.now().plus(timeout)))) {
                 holder.setTimeoutInMillis(timeout.toMillis());
-                if (HIBERNATE_PRESENT) {
+                if (Transaction.HIBERNATE_PRESENT) {
                     InHibernate.apply(holder, timeout);
                 }
             }

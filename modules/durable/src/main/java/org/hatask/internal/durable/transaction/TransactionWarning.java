@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.intercept.CallerCheck;
 import org.hatask.internal.intercept.TestSupport;
@@ -13,11 +14,13 @@ import org.slf4j.LoggerFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 import reactor.util.context.ContextView;
 
 /**
- * Logs a warning, once per task, for a direct call from inside a writing transaction. Without {@code @HaTask}, the
- * method would have joined that transaction, unless the method declares that it suspends the transaction. Thread-safe.
+ * Warns of a direct call from inside a writing transaction, and of one whose caller holds a database connection. Without {@code @HaTask},
+ * the method would usually have shared both. Each warning is logged once per task. Thread-safe.
  */
 public final class TransactionWarning implements CallerCheck {
 
@@ -25,6 +28,7 @@ public final class TransactionWarning implements CallerCheck {
 
     private final TestSupport tests;
     private final Set<String> checkedTasks = ConcurrentHashMap.newKeySet();
+    private final Set<String> tasksCalledWithConnection = ConcurrentHashMap.newKeySet();
 
     public TransactionWarning(TestSupport tests) {
         this.tests = tests;
@@ -32,19 +36,28 @@ public final class TransactionWarning implements CallerCheck {
 
     @Override
     public void beforeCall(TaskDefinition task) {
-        if (!task.isDurable() && Transaction.isWriting() && !tests.isInTestTransaction()) {
-            report(task);
+        if (task.isDurable() || tests.isInTestTransaction()) {
+            return;
+        }
+        if (Transaction.isWriting()) {
+            reportTransaction(task);
+        }
+        try {
+            checkConnection(task);
+        } catch (RuntimeException e) {
+            // A closed entity manager throws, for example. A warning must not fail the call.
+            log.debug("Could not check whether the caller of task {} holds a connection", task, e);
         }
     }
 
     @Override
     public void beforeSubscription(TaskDefinition task, ContextView context) {
         if (!task.isDurable() && Transaction.isWriting(context)) {
-            report(task);
+            reportTransaction(task);
         }
     }
 
-    private void report(TaskDefinition task) {
+    private void reportTransaction(TaskDefinition task) {
         if (checkedTasks.add(task.name()) && !suspendsTransaction(task.method())) {
             log.warn(
                     "Task {} is called inside a writing transaction, but does not join that transaction. The task does"
@@ -52,6 +65,21 @@ public final class TransactionWarning implements CallerCheck {
                             + " the caller; changes to the entities that it returns are not saved. Call the task outside the"
                             + " transaction, move @HaTask to the method that starts the transaction, or use delivery = DURABLE",
                     task);
+        }
+    }
+
+    private void checkConnection(TaskDefinition task) {
+        DataSource pool = Transaction.poolOfHeldConnection();
+        if (pool != null && tasksCalledWithConnection.add(task.name())) {
+            // The pool's toString() may contain a URL with a password.
+            Method name = ClassUtils.getMethodIfAvailable(pool.getClass(), "getPoolName");
+            log.warn(
+                    "Task {} is called while its caller holds a connection of the connection pool {}. If the task needs a"
+                            + " connection too, waiting callers can exhaust the pool, and their tasks then fail with the pool's"
+                            + " timeout. Call the task outside of transactions, also read-only ones. With JPA, set"
+                            + " spring.jpa.open-in-view=false",
+                    task,
+                    name == null ? pool.getClass().getName() : ReflectionUtils.invokeMethod(name, pool));
         }
     }
 

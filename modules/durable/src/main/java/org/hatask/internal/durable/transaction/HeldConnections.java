@@ -1,0 +1,46 @@
+package org.hatask.internal.durable.transaction;
+
+import java.util.Map;
+import javax.sql.DataSource;
+import org.hibernate.engine.spi.SharedSessionContractImplementor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/** Finds the database connections that Spring has bound to the calling thread. Needs spring-tx. */
+final class HeldConnections {
+
+    private HeldConnections() {}
+
+    /** Returns the data source of one such connection, or null. */
+    static @Nullable DataSource findPool() {
+        for (Map.Entry<Object, Object> bound :
+                TransactionSynchronizationManager.getResourceMap().entrySet()) {
+            if (bound.getKey() instanceof DataSource pool) {
+                return pool;
+            }
+            DataSource pool = Transaction.HIBERNATE_PRESENT ? InHibernate.findPool(bound) : null;
+            if (pool != null) {
+                return pool;
+            }
+        }
+        return null;
+    }
+
+    /** With open-in-view, a session keeps its connection from its first statement to the end of the web request. */
+    private static final class InHibernate {
+
+        static @Nullable DataSource findPool(Map.Entry<Object, Object> bound) {
+            return bound.getKey() instanceof EntityManagerFactoryInfo factory
+                            && bound.getValue() instanceof EntityManagerHolder holder
+                            && holder.getEntityManager().getDelegate()
+                                    instanceof SharedSessionContractImplementor session
+                            && session.getJdbcCoordinator()
+                                    .getLogicalConnection()
+                                    .isPhysicallyConnected()
+                    ? factory.getDataSource()
+                    : null;
+        }
+    }
+}
