@@ -78,7 +78,7 @@ final class NodeSelector {
     }
 
     /** Returns whether the call has not tried one of the nodes, and the task has not just failed there. */
-    boolean hasUntriedWorkingNode(List<Node> nodes) {
+    private boolean hasUntriedWorkingNode(List<Node> nodes) {
         return alternatives(history.untried(nodes))
                 .anyMatch(node -> verdict.isReachable(node) && !verdict.hasFailedLast(node, task));
     }
@@ -89,7 +89,7 @@ final class NodeSelector {
     }
 
     /** Removes the nodes that the verdict excludes. Only a first attempt may be a trial. */
-    List<Node> withoutExcluded(List<Node> nodes) {
+    private List<Node> withoutExcluded(List<Node> nodes) {
         return RoleRouter.filter(nodes, node -> switch (ask(node, nodes)) {
             case RUN -> true;
             case TRIAL -> history.count() == 0;

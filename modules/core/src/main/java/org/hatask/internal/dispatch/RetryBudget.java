@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each retry costs one unit of <em>credit</em>, which calls and elapsed time earn. A call only increments a counter.
  * The credit is updated when a retry is requested, under this object's monitor. The update assumes that the calls since
  * the last update were evenly spread. Credit from calls decays with a time constant of ten seconds, so that an hour
- * without failures does not allow a retry storm. Credit from time is capped at the amount of one second.
+ * without failures does not allow a retry storm. Credit from time is saved for 30 seconds and starts full, so that
+ * a quiet or new node can retry a burst of failures.
  */
 public final class RetryBudget {
 
@@ -25,8 +26,8 @@ public final class RetryBudget {
     private static final long WARNING_PAUSE_NANOS = Duration.ofSeconds(10).toNanos();
     private static final double DECAY_SECONDS = 10;
 
-    /** The limit of the loans, in seconds of the minimum rate. */
-    private static final double LOAN_SECONDS = 30;
+    /** The limit of the credit from time, in seconds of the minimum rate. */
+    private static final double SAVED_SECONDS = 30;
 
     private final double share;
     private final double perSecond;
@@ -38,7 +39,6 @@ public final class RetryBudget {
     private long countedNanos;
     private double earnedByCalls;
     private double earnedByTime;
-    private double loans;
 
     /**
      * @param share the retries allowed per call, such as 0.2 for 20 %
@@ -50,38 +50,25 @@ public final class RetryBudget {
         this.nanoTime = nanoTime;
         this.countedNanos = nanoTime.getAsLong();
         this.nextWarningNanos = new AtomicLong(countedNanos);
-        this.earnedByTime = perSecond;
+        this.earnedByTime = SAVED_SECONDS * perSecond;
     }
 
     void recordCall() {
         calls.increment();
     }
 
-    /**
-     * Takes the credit for one retry. Returns false and counts a denial if there is not enough credit.
-     *
-     * @param expectsRefund whether the retry goes to a node on which the task works. Such a retry may take a loan, because many
-     *     calls can fail on a bad node before the first refund arrives. Refunds and unused credit from time repay the loans
-     */
-    boolean tryAcquire(boolean expectsRefund) {
-        boolean allowed = tryTakeCredit() || (expectsRefund && tryLoan());
+    /** Takes the credit for one retry. Returns false and counts a denial if there is not enough credit. */
+    boolean tryAcquire() {
+        boolean allowed = tryTakeCredit();
         if (!allowed) {
             deny();
         }
         return allowed;
     }
 
-    private synchronized boolean tryLoan() {
-        boolean granted = loans + 1 <= LOAN_SECONDS * perSecond;
-        loans += granted ? 1 : 0;
-        return granted;
-    }
-
     /** Returns the credit of a retry that has succeeded on another node. */
     synchronized void refund() {
-        double repaid = Math.min(1, loans);
-        loans -= repaid;
-        earnedByCalls += 1 - repaid;
+        earnedByCalls++;
     }
 
     private synchronized boolean tryTakeCredit() {
@@ -118,9 +105,7 @@ public final class RetryBudget {
         // The average decay of credit that was earned evenly since the last update. The limit avoids dividing by 0.
         double newCreditFraction = decay < 1e-6 ? 1 : (1 - remainingFraction) / decay;
         earnedByCalls = earnedByCalls * remainingFraction + share * (totalCalls - countedCalls) * newCreditFraction;
-        double unused = Math.max(0, earnedByTime + perSecond * seconds - perSecond);
-        loans = Math.max(0, loans - unused);
-        earnedByTime = Math.min(perSecond, earnedByTime + perSecond * seconds);
+        earnedByTime = Math.min(SAVED_SECONDS * perSecond, earnedByTime + perSecond * seconds);
         countedCalls = totalCalls;
         countedNanos = now;
     }

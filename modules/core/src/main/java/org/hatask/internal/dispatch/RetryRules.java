@@ -2,7 +2,6 @@ package org.hatask.internal.dispatch;
 
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import org.hatask.HaException;
 import org.hatask.NodeLoss;
 import org.hatask.TaskOutcomeUnknownException;
@@ -112,9 +111,8 @@ final class RetryRules {
         if (!allowsRetry(pause, leftNanos)) {
             return new Decision.Fail(error);
         }
-        List<Node> nodes = target.possibleNodes();
-        cost = selector.ask(node, nodes) == Verdict.Answer.RUN ? Cost.PAID : Cost.FREE;
-        if (cost == Cost.PAID && !budget.tryAcquire(selector.hasUntriedWorkingNode(selector.withoutExcluded(nodes)))) {
+        cost = selector.ask(node, target.possibleNodes()) == Verdict.Answer.RUN ? Cost.PAID : Cost.FREE;
+        if (cost == Cost.PAID && !budget.tryAcquire()) {
             explain(
                     error,
                     new HaException(call.label() + " was not retried after attempt "

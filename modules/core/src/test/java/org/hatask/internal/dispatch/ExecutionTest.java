@@ -311,7 +311,7 @@ class ExecutionTest {
         calls.forEach(call -> call.onOutcome(tried(call.next()).node(), new Outcome.Succeeded("x")));
 
         assertThat(budget.denied()).isZero();
-        assertThat(budget.available()).as("only the paid retries are refunded").isBetween(1.0, 1.2);
+        assertThat(budget.available()).as("only the paid retries are refunded").isBetween(29.8, 30.2);
     }
 
     @Test
@@ -1123,7 +1123,7 @@ class ExecutionTest {
                 calls, seconds, attempts, 9 * calls, budget.denied());
         int freeUntilAllNodesAreMarked = 20;
         assertThat((double) attempts)
-                .isBetween(calls * 1.19, calls * 1.2 + 3 * (seconds + 1) + freeUntilAllNodesAreMarked);
+                .isBetween(calls * 1.19, calls * 1.2 + 3 * (seconds + 30) + freeUntilAllNodesAreMarked);
         assertThat(explained).isEqualTo((int) budget.denied()).isPositive();
     }
 

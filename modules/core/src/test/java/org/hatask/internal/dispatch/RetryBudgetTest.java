@@ -16,7 +16,7 @@ class RetryBudgetTest {
 
     private static int takeAll(RetryBudget budget) {
         int taken = 0;
-        while (budget.tryAcquire(false)) {
+        while (budget.tryAcquire()) {
             taken++;
         }
         return taken;
@@ -33,23 +33,33 @@ class RetryBudgetTest {
             budget.recordCall();
         }
 
-        assertThat(takeAll(budget)).isEqualTo(20 + 3);
+        assertThat(takeAll(budget)).isEqualTo(20 + 90);
         pass(Duration.ofSeconds(1));
         assertThat(takeAll(budget)).isEqualTo(3);
         assertThat(budget.denied()).isEqualTo(2);
     }
 
     @Test
+    void aNewOrQuietNodeRetriesABurst() {
+        RetryBudget budget = budget(0.2, 3);
+        assertThat(takeAll(budget)).isEqualTo(90);
+
+        pass(Duration.ofSeconds(10));
+
+        assertThat(takeAll(budget)).isEqualTo(30);
+    }
+
+    @Test
     void partsOfBothKindsMakeOne() {
         RetryBudget budget = budget(0.5, 1);
-        assertThat(takeAll(budget)).isOne();
+        assertThat(takeAll(budget)).isEqualTo(30);
         budget.recordCall();
-        assertThat(budget.tryAcquire(false)).isFalse();
+        assertThat(budget.tryAcquire()).isFalse();
 
         // The remaining half credit has decayed slightly.
         pass(Duration.ofMillis(550));
 
-        assertThat(budget.tryAcquire(false)).isTrue();
+        assertThat(budget.tryAcquire()).isTrue();
     }
 
     @Test
@@ -62,7 +72,7 @@ class RetryBudgetTest {
 
         pass(Duration.ofHours(1));
 
-        assertThat(takeAll(budget)).isEqualTo(3);
+        assertThat(takeAll(budget)).isEqualTo(90);
     }
 
     @Test
@@ -84,6 +94,6 @@ class RetryBudgetTest {
         budget.recordCall();
         pass(Duration.ofSeconds(10));
 
-        assertThat(budget.tryAcquire(false)).isFalse();
+        assertThat(budget.tryAcquire()).isFalse();
     }
 }
