@@ -26,7 +26,7 @@ public enum Balance {
     CONSISTENT_HASH,
     /**
      * Chooses the calling node unless that node is busy, and otherwise behaves like {@link #LEAST_ACTIVE}. A node is busy when it runs
-     * at least {@code ha.executor.threads} tasks.
+     * eight tasks per processor, and at least 16. If {@code ha.executor.threads} is set, that value applies instead.
      */
     LOCAL_FIRST
 }

@@ -35,7 +35,7 @@ final class DurableSlots {
      * Returns the number of slots for one task name, and warns if the settings contradict each other.
      *
      * @param configured the value of the property, or null
-     * @param threads the value of {@code ha.executor.threads}
+     * @param threads the most slots that a task name gets by default
      * @param taskNames the number of durable and scheduled tasks in this application
      */
     static int choose(@Nullable Integer configured, int threads, int taskNames, BeanFactory beans) {

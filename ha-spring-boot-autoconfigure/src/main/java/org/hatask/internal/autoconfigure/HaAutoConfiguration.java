@@ -229,9 +229,7 @@ public class HaAutoConfiguration {
                 properties.partitions(),
                 properties.dispatch(),
                 new ExecutorSettings(
-                        properties.executor().effectiveThreads(),
-                        properties.executor().queueCapacity(),
-                        virtualThreads),
+                        properties.executor().threads(), properties.executor().queueCapacity(), virtualThreads),
                 properties.failureDetection().settings(),
                 properties.link().enabled(),
                 properties.link().settings(),
@@ -299,7 +297,7 @@ public class HaAutoConfiguration {
             HaProperties.DurableProperties durable, TaskExecutor executor, TaskRegistry tasks, BeanFactory beans) {
         int storedTaskCount =
                 (int) tasks.all().stream().filter(TaskDefinition::isStored).count();
-        return durable.settings(DurableSlots.choose(durable.slots(), executor.threads(), storedTaskCount, beans));
+        return durable.settings(DurableSlots.choose(durable.slots(), executor.busyThreshold(), storedTaskCount, beans));
     }
 
     /**

@@ -498,7 +498,7 @@ public record HaProperties(
      * @param timeout timeout of one attempt of a direct call, unless the task sets its own
      * @param balance load balancing strategy, unless the task sets its own
      * @param retryBudget maximum number of retries of this node, as a percentage of its calls. Three retries per
-     *     second are always allowed
+     *     second are always allowed, and unused ones are saved for 30 seconds
      */
     public record DispatchProperties(
             @DefaultValue("10m") Duration timeout,
@@ -573,7 +573,7 @@ public record HaProperties(
      * Properties of the executor.
      *
      * @param threads maximum number of concurrent calls from other nodes to one task. All tasks together share twice
-     *     as many threads. Defaults to eight per processor, and at least 16
+     *     as many threads. Defaults to 200, or to eight per processor if that is more
      * @param queueCapacity maximum number of calls to one task that wait for a thread. Further calls are refused and
      *     go to other nodes
      */
@@ -583,12 +583,6 @@ public record HaProperties(
         public ExecutorProperties {
             require(threads == null || threads >= 1, "ha.executor.threads", threads, "at least 1");
             require(queueCapacity >= 0, "ha.executor.queue-capacity", queueCapacity, "zero or more");
-        }
-
-        int effectiveThreads() {
-            return threads != null
-                    ? threads
-                    : Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
         }
     }
 
@@ -666,7 +660,8 @@ public record HaProperties(
      *     drops out of the cluster loses its tasks earlier
      * @param slots maximum number of durable tasks of one name that a node executes at the same time. Several
      *     names share up to twice as many slots. A task may declare its own slots. Defaults to two fifths of the
-     *     connection pool (4 with a pool of 10), or to ha.executor.threads if there is no pool
+     *     connection pool (4 with a pool of 10), but to no more than ha.executor.threads if that is set, or else eight per
+     *     processor and at least 16
      * @param pollInterval how often a node polls the store for due tasks
      * @param retention how long finished tasks are kept
      * @param onFailure name of the durable task that handles the failures of durable and scheduled tasks without an onFailure of

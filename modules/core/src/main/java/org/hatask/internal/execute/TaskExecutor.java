@@ -144,8 +144,8 @@ public final class TaskExecutor implements AutoCloseable {
         this.methodCaller = new MethodCaller(self, nanoTime, observer, callerContext, threadState, this::finish);
         this.nanoTime = nanoTime;
         this.settings = settings;
-        this.remoteAttemptSlots =
-                new FairShares((int) Math.min((long) settings.threads() + settings.queueCapacity(), Integer.MAX_VALUE));
+        this.remoteAttemptSlots = new FairShares(
+                (int) Math.min((long) settings.remoteThreads() + settings.queueCapacity(), Integer.MAX_VALUE));
         this.threads = new TaskPools(settings);
         this.drains = new Drains(runningAttempts, nanoTime, idleSleep);
         this.watchdog = EngineThreads.numbered("ha-watchdog-").newThread(this::watchUntilClosed);
@@ -239,8 +239,9 @@ public final class TaskExecutor implements AutoCloseable {
             return result;
         }
         // An attempt that ignores its interrupt runs on without a caller, so the pool must limit such attempts.
-        boolean startsAtOnce =
-                blocking && attempt.depth() <= TaskPools.MAX_SHALLOW_DEPTH && abandoned.get() < settings.threads();
+        boolean startsAtOnce = blocking
+                && attempt.depth() <= TaskPools.MAX_SHALLOW_DEPTH
+                && abandoned.get() < settings.busyThreshold();
         start(runningAttempt, startsAtOnce ? null : threads.pool(TaskPools.PoolKind.LOCAL, attempt.depth()), decorator);
         return result;
     }
@@ -304,7 +305,7 @@ public final class TaskExecutor implements AutoCloseable {
     }
 
     private Outcome.Refused busyRefusal(RunningAttempt runningAttempt) {
-        int threads = settings.threads();
+        int threads = settings.remoteThreads();
         int acceptedCalls = remoteAttemptSlots.used(runningAttempt.task());
         int waiting = Math.max(0, acceptedCalls - threads);
         String message = "node " + self.get().id() + " is busy with " + Math.min(acceptedCalls, threads)
@@ -788,7 +789,12 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Returns how many remote attempts of one task may run concurrently. */
     public int threads() {
-        return settings.threads();
+        return settings.remoteThreads();
+    }
+
+    /** Returns the {@link ExecutorSettings#busyThreshold}. */
+    public int busyThreshold() {
+        return settings.busyThreshold();
     }
 
     /** Returns how many attempts are waiting for a thread. */

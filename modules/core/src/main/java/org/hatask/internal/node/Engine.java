@@ -233,7 +233,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         Strategies strategies = new Strategies(
                 this::self,
                 loads,
-                executor.threads(),
+                executor.busyThreshold(),
                 bound -> ThreadLocalRandom.current().nextInt(bound));
         return new LoadBalancerNodeChooser(
                 () -> balancer(

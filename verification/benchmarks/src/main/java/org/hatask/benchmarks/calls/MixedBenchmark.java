@@ -31,7 +31,8 @@ public final class MixedBenchmark {
         int largeBytes = arguments.number("large-bytes", 1 << 20, 1);
         int warmUpSeconds = arguments.number("warm-up-seconds", 12, 1);
         List<Contenders> contenders = Contenders.of(arguments.text("only", "ha-task,dubbo,hazelcast"));
-        List<String> javaOptions = Arguments.words(arguments.text("java-options", ""));
+        List<String> javaOptions =
+                Arguments.words("-Dha.executor.threads=" + Overload.THREADS + " " + arguments.text("java-options", ""));
         List<String> scenarios =
                 List.of(arguments.text("scenarios", "latency,overload").split(","));
         int peakSeconds = arguments.number("peak-seconds", 5, 1);

@@ -21,8 +21,8 @@ import org.hatask.TaskOutcome;
  */
 record Overload(double goodputPercent, double recoverySeconds, double notRun, double otherFailures) {
 
-    /** The default of {@code ha.executor.threads}. */
-    static final int THREADS = Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
+    /** The value of {@code ha.executor.threads}. The default would need thousands of calling threads for an overload. */
+    static final int THREADS = 16;
 
     private static final int CALL_MILLIS = 500;
     private static final int SECONDS_BEFORE = 3;

@@ -52,12 +52,16 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Tasks call tasks on two nodes with default limits. Only a deadlock on the application's resources lasts until a timeout. */
+/** Tasks call tasks on two nodes with few threads. Only a deadlock on the application's resources lasts until a timeout. */
 @HaClusterTest(
         nodes = 2,
         classes = NestedCallsTest.Application.class,
         // A node that counts as slow would lose its keys.
-        properties = {"ha.dispatch.balance=consistent-hash", "ha.failure-detection.slow-after=25s"})
+        properties = {
+            "ha.dispatch.balance=consistent-hash",
+            "ha.failure-detection.slow-after=25s",
+            "ha.executor.threads=16"
+        })
 @ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 @TasksInH2
@@ -65,8 +69,8 @@ class NestedCallsTest {
 
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
 
-    /** At least three times the default number of threads of a task. */
-    private static final int CALLS = 3 * Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
+    /** Three times the number of threads of a task. */
+    private static final int CALLS = 3 * 16;
 
     /** One key for each node. */
     private static final String[] KEYS = new String[2];

@@ -1,11 +1,35 @@
 package org.hatask.internal.execute.pool;
 
+import org.jspecify.annotations.Nullable;
+
 /**
- * The limits of a {@code TaskExecutor}.
+ * The limits of a {@code TaskExecutor}. A limit of threads applies to one task while no other task runs; see {@link FairShares}.
  *
- * @param threads how many remote attempts of one task run concurrently while no other task runs, at least 1.
- *     {@link TaskPools} derives the limits of local, nested and durable attempts from this value
- * @param queueCapacity how many more attempts of the task may wait, 0 or more; further attempts are refused as busy
+ * @param threads the value of {@code ha.executor.threads}, at least 1; null if the property is not set
+ * @param queueCapacity how many remote attempts of one task may wait, 0 or more; further attempts are refused as busy
  * @param virtualThreads whether attempts run on virtual threads, which requires Java 21
  */
-public record ExecutorSettings(int threads, int queueCapacity, boolean virtualThreads) {}
+public record ExecutorSettings(@Nullable Integer threads, int queueCapacity, boolean virtualThreads) {
+
+    /** As many as Tomcat has by default, so that a task is as concurrent as the controller that calls it. */
+    private static final int REQUEST_THREADS = 200;
+
+    private static final int DEFAULT_BUSY_THRESHOLD =
+            Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
+
+    /**
+     * Returns how many running attempts make this node busy. This is the limit for work that need not run here and now: durable tasks,
+     * attempts that their callers have abandoned, and the calls that {@code local-first} keeps on this node.
+     */
+    public int busyThreshold() {
+        return threads != null ? threads : DEFAULT_BUSY_THRESHOLD;
+    }
+
+    int localThreads() {
+        return Math.max(busyThreshold(), REQUEST_THREADS);
+    }
+
+    public int remoteThreads() {
+        return threads != null ? threads : localThreads();
+    }
+}

@@ -23,9 +23,6 @@ public final class TaskPools {
     /** Up to this depth, local calls have high limits. Deeper calls are probably a recursion and get few threads. */
     public static final int MAX_SHALLOW_DEPTH = 4;
 
-    /** As many as Tomcat has request threads by default, so that each request can wait for a future of its own. */
-    private static final int LOCAL_THREADS = 200;
-
     private static final int DEEP_THREADS = 16;
     private static final String THREAD_NAME_PREFIX = "ha-task-";
     private static final Duration IDLE_TIMEOUT = Duration.ofSeconds(60);
@@ -94,9 +91,9 @@ public final class TaskPools {
             return Integer.MAX_VALUE; // The slots of the worker limit these attempts.
         }
         if (key.depth() > MAX_SHALLOW_DEPTH) {
-            return Math.min(settings.threads(), DEEP_THREADS);
+            return Math.min(settings.remoteThreads(), DEEP_THREADS);
         }
-        return key.source() == PoolKind.LOCAL ? Math.max(settings.threads(), LOCAL_THREADS) : settings.threads();
+        return key.source() == PoolKind.LOCAL ? settings.localThreads() : settings.remoteThreads();
     }
 
     /**
