@@ -6,11 +6,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
@@ -23,9 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects that the process of another node has died, without waiting for its session in the coordination store to
  * expire, so that other nodes take over its work sooner. Every node keeps a link (a network connection) to the master
- * of the cluster and to a few other members, which are its <em>watched</em> nodes. The master of the cluster also
- * watches the masters of groups, which are separate masterships for some tasks. A link closes when the peer's process
- * dies. If a new connection is then refused, the node is reported: a master to the election, which may depose it (end
+ * of the cluster and to a few other members, which are its <em>watched</em> nodes. A link closes when the peer's
+ * process dies. If a new connection is then refused, the node is reported: a master to the election, which may depose it (end
  * its mastership), and a neighbour in the ring of members to {@link CrashWitnesses}.
  *
  * <p>A paused, overloaded or disconnected process does not refuse connections. A refusal at an address that this node
@@ -44,7 +41,6 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     private final ClusterState cluster;
     private final MasterElection election;
-    private final Consumer<Node> onGroupMasterDied;
     private final BiConsumer<Node, Boolean> onNeighbourChecked;
     private final WatchRegistrar links;
     private final Predicate<Node> hasOutgoingLink;
@@ -61,17 +57,12 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher);
     }
 
-    /** Starts watching. On the master of the cluster, {@code onGroupMasterDied} is called with each master of a group whose process has died. */
+    /** Starts watching. */
     public CrashTakeover(
-            ClusterState cluster,
-            MasterElection election,
-            Consumer<Node> onGroupMasterDied,
-            CrashWitnesses witnesses,
-            LinkTransport transport) {
+            ClusterState cluster, MasterElection election, CrashWitnesses witnesses, LinkTransport transport) {
         this(
                 cluster,
                 election,
-                onGroupMasterDied,
                 witnesses::report,
                 transport::watch,
                 node -> transport.links().stream()
@@ -87,13 +78,11 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
     public CrashTakeover(
             ClusterState cluster,
             MasterElection election,
-            Consumer<Node> onGroupMasterDied,
             BiConsumer<Node, Boolean> onNeighbourChecked,
             WatchRegistrar links,
             Predicate<Node> hasOutgoingLink) {
         this.cluster = cluster;
         this.election = election;
-        this.onGroupMasterDied = onGroupMasterDied;
         this.onNeighbourChecked = onNeighbourChecked;
         this.links = links;
         this.hasOutgoingLink = hasOutgoingLink;
@@ -102,7 +91,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
 
     private synchronized void updateWatchedNodes() {
         ClusterView view = cluster.view();
-        List<Node> targets = Stream.of(masters(view).stream(), successors(view), neighbours(view))
+        List<Node> targets = Stream.of(watchedMaster(view), successors(view), neighbours(view))
                 .flatMap(nodes -> nodes)
                 .distinct()
                 .toList();
@@ -129,28 +118,16 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 .limit(NEIGHBOURS);
     }
 
-    /**
-     * Returns the masters that this node watches: the masters of groups if this node is master of the cluster, and
-     * otherwise the master of the cluster.
-     */
-    private List<Node> masters(ClusterView view) {
+    /** Returns the master of the cluster, unless that is this node. */
+    private Stream<Node> watchedMaster(ClusterView view) {
         Master currentMaster = view.master();
         if (currentMaster == null) {
             Node last = lastKnownMaster;
-            return last == null
-                    ? List.of()
-                    : view.members().stream().filter(last::isSameProcessAs).toList();
+            return last == null ? Stream.empty() : view.members().stream().filter(last::isSameProcessAs);
         }
-        if (currentMaster.is(view.self())) {
-            lastKnownMaster = null;
-            Set<Assignment.Leader> leaders = view.assignment().leaders();
-            return view.members().stream()
-                    .filter(node -> !node.isSameProcessAs(view.self())
-                            && leaders.stream().anyMatch(leader -> leader.is(node)))
-                    .toList();
-        }
-        lastKnownMaster = view.masterNode().orElse(lastKnownMaster);
-        return lastKnownMaster == null ? List.of() : List.of(lastKnownMaster);
+        lastKnownMaster =
+                currentMaster.is(view.self()) ? null : view.masterNode().orElse(lastKnownMaster);
+        return lastKnownMaster == null ? Stream.empty() : Stream.of(lastKnownMaster);
     }
 
     @Override
@@ -160,7 +137,7 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                     && neighbours(cluster.view()).anyMatch(target::isSameProcessAs)) {
                 onNeighbourChecked.accept(target, true);
             }
-            if (masters(cluster.view()).stream().noneMatch(target::isSameProcessAs)) {
+            if (watchedMaster(cluster.view()).noneMatch(target::isSameProcessAs)) {
                 // If the target is elected later, it is alive after all, and must be reached again before a refusal
                 // counts.
                 reachedIncarnations.remove(target.incarnation());
@@ -170,16 +147,9 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
                 return;
             }
         }
-        ClusterView view = cluster.view();
-        Master currentMaster = view.master();
+        Master currentMaster = cluster.view().master();
         if (currentMaster != null && currentMaster.is(target)) {
             election.reportMasterDead(currentMaster);
-        } else if (currentMaster != null && currentMaster.is(view.self())) {
-            synchronized (this) {
-                // Avoid deposing the target repeatedly if it is alive.
-                reachedIncarnations.remove(target.incarnation());
-            }
-            onGroupMasterDied.accept(target);
         }
     }
 

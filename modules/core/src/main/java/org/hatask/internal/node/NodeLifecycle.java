@@ -116,7 +116,7 @@ public final class NodeLifecycle
     }
 
     private void watchForCrashes() {
-        // Only a node with stored tasks loses something if it answers its witnesses too late.
+        // Frequent polls shorten the wait for the answer to witnesses, so stored tasks restart sooner.
         cluster.addListener((before, after) -> {
             if (after.isJoined() && durable.get().hasTasks()) {
                 parts.store().pollOften();
@@ -124,8 +124,12 @@ public final class NodeLifecycle
         });
         Predicate<String> isLinked = incarnation ->
                 transport.links().stream().anyMatch(link -> link.incarnation().equals(incarnation));
-        CrashWitnesses witnesses = new CrashWitnesses(parts.store(), cluster, isLinked, durable.get()::onProcessDied);
-        new CrashTakeover(cluster, parts.election(), parts.groups()::reportDead, witnesses, transport);
+        DurableWork work = durable.get();
+        CrashWitnesses witnesses = new CrashWitnesses(parts.store(), cluster, isLinked, incarnation -> {
+            work.onProcessDied(incarnation);
+            parts.groups().onProcessDied(incarnation);
+        });
+        new CrashTakeover(cluster, parts.election(), witnesses, transport);
     }
 
     @Override

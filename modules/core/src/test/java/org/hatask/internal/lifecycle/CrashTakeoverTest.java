@@ -37,7 +37,6 @@ class CrashTakeoverTest {
     private final CrashTakeover takeover = new CrashTakeover(
             cluster,
             election,
-            node -> told.add("groups"),
             (node, refused) -> {
                 if (refused) {
                     witnessed.add(node);

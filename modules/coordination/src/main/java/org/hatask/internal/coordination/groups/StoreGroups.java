@@ -8,7 +8,6 @@ import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
-import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.LeaseRenewer;
@@ -106,8 +105,11 @@ public final class StoreGroups implements Mastership, AutoCloseable {
      * Reassigns the partitions of a node whose process has died, without waiting for its session to expire. Has an effect only on the
      * master of the cluster, and returns at once.
      */
-    public void reportDead(Node node) {
-        loop.execute(() -> assigner.evict(node));
+    public void onProcessDied(String incarnation) {
+        loop.execute(() -> state.view().members().stream()
+                .filter(node -> node.incarnation().equals(incarnation))
+                .filter(node -> state.view().assignment().leaders().stream().anyMatch(leader -> leader.is(node)))
+                .forEach(assigner::evict));
     }
 
     /** Hands over all partitions of this node and accepts no new ones. The future completes when this node owns none. */

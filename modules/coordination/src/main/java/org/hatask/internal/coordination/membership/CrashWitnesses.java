@@ -23,9 +23,9 @@ import org.hatask.internal.coordination.store.StoreSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that the process of a member has died before the member's session expires, so that the member's durable tasks can restart
- * elsewhere. Processes are identified by their incarnation, a random value that is new for each start. {@code DeadMasterRemover} does the
- * same for the mastership. The rules are:
+ * Detects that the process of a member has died before the member's session expires, so that the member's durable tasks and groups can
+ * move. Processes are identified by their incarnation, a random value that is new for each start. {@code DeadMasterRemover} does the
+ * same for the master of the cluster. The rules are:
  *
  * <ol>
  *   <li>A node whose connection to a member is refused becomes a witness. The witness writes the store record

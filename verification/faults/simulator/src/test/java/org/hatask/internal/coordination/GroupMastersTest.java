@@ -82,6 +82,18 @@ class GroupMastersTest {
     }
 
     @Test
+    void aLivingNodeBehindAFirewallKeepsItsPartitions() {
+        scenario.pass(SESSION);
+        SimulatedNode living = otherThanClusterMaster();
+        long lastEpoch = living.state.view().assignment().lastEpoch();
+
+        scenario.links.setRejecting(living, true);
+        scenario.pass(SESSION);
+
+        assertThat(living.state.view().assignment().lastEpoch()).isEqualTo(lastEpoch);
+    }
+
+    @Test
     void aGroupGoesWhereAnOperatorWantsItAndStaysThere() {
         SimulatedNode before = masterOf(IMPORTS);
         SimulatedNode wanted =

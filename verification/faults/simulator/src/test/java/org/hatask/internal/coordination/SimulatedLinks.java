@@ -62,7 +62,11 @@ final class SimulatedLinks {
     }
 
     boolean isLinked(SimulatedNode watcher, Node target) {
-        WatchedPeer current = findPeer(watcher, target);
+        return isLinked(watcher, target.incarnation());
+    }
+
+    boolean isLinked(SimulatedNode watcher, String incarnation) {
+        WatchedPeer current = watchedPeers.getOrDefault(watcher, Map.of()).get(incarnation);
         return current != null && current.linked;
     }
 

@@ -27,6 +27,7 @@ import org.hatask.internal.coordination.groups.DeclarationGate;
 import org.hatask.internal.coordination.groups.GroupListener;
 import org.hatask.internal.coordination.groups.StoreGroupCommandHandler;
 import org.hatask.internal.coordination.groups.StoreGroups;
+import org.hatask.internal.coordination.membership.CrashWitnesses;
 import org.hatask.internal.coordination.membership.StoreMembership;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.execute.MasterAdmission;
@@ -140,15 +141,16 @@ public final class SimulatedNode implements MastershipListener {
                 new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, COMMAND_WAIT);
         this.links = links;
         this.masterTasks = new MasterAdmission(election.mastership());
+        CrashWitnesses witnesses =
+                new CrashWitnesses(store, state, incarnation -> links.isLinked(this, incarnation), dead -> {
+                    if (groups != null) {
+                        groups.onProcessDied(dead);
+                    }
+                });
         new CrashTakeover(
                 state,
                 election,
-                gone -> {
-                    if (groups != null) {
-                        groups.reportDead(gone);
-                    }
-                },
-                (neighbour, refused) -> {},
+                witnesses::report,
                 (targets, attendant) -> links.watch(this, targets, attendant),
                 target -> links.isLinked(this, target));
     }
