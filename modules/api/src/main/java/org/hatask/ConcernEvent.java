@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the start or the end of a <em>concern</em>, which is an entry of {@code concerns} in {@code /actuator/ha/status}. A
- * change of the severity is reported like a start, and a change of the text is not reported.
+ * change of the severity is reported like a start, and a change of the text is not reported. Entries that differ only in an
+ * example, such as a run, a schedule or a batch, are one concern. The event then describes one of these entries.
  *
  * <p>Each node checks its own status every five seconds, and publishes the events on that node only. So several nodes usually
  * report the same concern, and a shorter concern may be missed. A node that stops does not end its concerns. The events need
@@ -17,7 +18,7 @@ public interface ConcernEvent {
     /** Returns an opaque id, which is the same for the start and the end of a concern, on all nodes, and if the concern returns. */
     String id();
 
-    /** Returns whether the concern has ended. The other methods then return its last values. */
+    /** Returns whether the concern has left the status, also if its evidence has only expired. The other methods then return its last values. */
     boolean ended();
 
     /** Returns how urgent the concern is. */

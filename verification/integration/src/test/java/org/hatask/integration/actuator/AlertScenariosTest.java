@@ -71,7 +71,7 @@ class AlertScenariosTest {
             // The first member dies. The next one repeats the alert, and stops while its request hangs.
             chat.hangsOnce.set(true);
             cluster.kill("n1");
-            await().untilFalse(chat.hangsOnce);
+            await().atMost(Duration.ofMinutes(2)).untilFalse(chat.hangsOnce);
             cluster.stop("n2");
             assertThat(log).containsOnlyOnce("no response within 10s");
             awaitSenders(chat, FAILED, "n1", "n3");

@@ -3,9 +3,7 @@ package org.hatask.internal.actuator.alert;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.List;
-import java.util.Objects;
 import java.util.StringJoiner;
-import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.status.Finding;
 import org.hatask.internal.text.OneLine;
 
@@ -18,8 +16,8 @@ public record AlertFormat(String application, boolean namesOnly) {
 
     private static final int MAX_ALERTS = 10;
 
-    /** The limit of WeCom, which is the lowest among the chats in the guide. */
-    private static final int MAX_BYTES = 2048;
+    /** Discord accepts 2,000 characters, and WeCom 2,048 bytes. */
+    private static final int MAX_BYTES = 2000;
 
     private static final int MAX_PART_LENGTH = 600;
     private static final int SHORTENING_STEP = 10;
@@ -53,8 +51,7 @@ public record AlertFormat(String application, boolean namesOnly) {
     }
 
     private static String names(Finding finding) {
-        String task =
-                Objects.requireNonNullElse(finding.subject(), Subject.NONE).task();
+        String task = finding.task();
         return finding.runbook().anchor()
                 + (finding.node() == null ? "" : ", node " + finding.node())
                 + (task == null ? "" : ", task " + task);

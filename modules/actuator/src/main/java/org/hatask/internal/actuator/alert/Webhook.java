@@ -20,6 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import shaded.hatask.jackson.core.io.JsonStringEncoder;
 import shaded.hatask.jackson.databind.DeserializationFeature;
+import shaded.hatask.jackson.databind.JsonNode;
 import shaded.hatask.jackson.databind.ObjectMapper;
 
 /** Posts messages to a chat. The URL is a secret, so no log line or exception contains it. Immutable. */
@@ -92,8 +93,8 @@ public final class Webhook {
         try {
             int status = response.get(timeout.toNanos(), TimeUnit.NANOSECONDS).statusCode();
             String result = "status " + status + ", response '" + loggable(start.toString(UTF_8)) + "'";
-            if (status / 100 == 2) {
-                log.info("Posted alerts to the webhook: {}", result); // Some chats report errors with status 200.
+            if (status / 100 == 2 && !hasErrorCode(start.toString(UTF_8))) {
+                log.info("Posted alerts to the webhook: {}", result);
                 return true;
             }
             failure = result;
@@ -108,6 +109,17 @@ public final class Webhook {
                 "Posting alerts to the webhook failed: {}. The node tries again. Check ha.alerts.webhook-url and ha.alerts.body",
                 failure);
         return false;
+    }
+
+    /** Detects the errors that DingTalk, WeCom and Feishu send with status 200. Other services repeat that status as their code. */
+    private static boolean hasErrorCode(String response) {
+        try {
+            JsonNode json = new ObjectMapper().readTree(response);
+            long code = json.path("code").asLong();
+            return json.path("errcode").asLong() != 0 || (code != 0 && code != 200);
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     /** Hides the URL and its tokens, which an error page may quote. */

@@ -71,12 +71,11 @@ final class ComponentCheck implements Check {
                 default -> "it is " + component.state() + " on " + component.node();
             };
             found.add(warning(
-                            Runbook.COMPONENT_FAILED,
-                            null,
-                            "Component " + component.name() + " runs on no node: " + reason,
-                            component.since(),
-                            "Make a node that has the bean its master, and check the log of that node")
-                    .causedBy(Cause.NOT_RUNNING));
+                    Runbook.COMPONENT_FAILED,
+                    null,
+                    "Component " + component.name() + " runs on no node: " + reason,
+                    component.since(),
+                    "Make a node that has the bean its master, and check the log of that node"));
         }
         return found;
     }

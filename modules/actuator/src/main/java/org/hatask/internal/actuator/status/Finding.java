@@ -48,7 +48,6 @@ public record Finding(
         MANY_NODES,
         /** A task has exceeded its timeout on several nodes. */
         OVERDUE,
-        NOT_RUNNING,
         STANDBY
     }
 
@@ -101,9 +100,23 @@ public record Finding(
         return new Finding(runbook, cause, name, severity, node, subject, text, since, remedy, blocks);
     }
 
-    /** Returns what identifies the concern on all nodes, also when a count or an error in its text changes. */
+    /**
+     * Returns what identifies the concern on all nodes. The id contains no example, such as one run, schedule or batch, because the
+     * examples change while a fault lasts. So several findings can have the same id.
+     */
     public String id() {
-        return runbook.anchor() + " " + cause + " " + name + " " + node + " " + subject;
+        String component = subject == null ? null : subject.component();
+        // These faults can move from node to node with their work.
+        String faultyNode = switch (runbook) {
+            case NO_MASTER, MASTER_TASK_FAILING, LONG_RUN, COMPONENT_FAILED -> null;
+            default -> node;
+        };
+        return runbook.anchor() + " " + cause + " " + name + " " + faultyNode + " " + task() + " " + component;
+    }
+
+    /** Returns the name of the affected task, or null. */
+    public @Nullable String task() {
+        return subject == null ? null : subject.task();
     }
 
     /** Returns the text, preceded by the node if there is one. */

@@ -45,6 +45,14 @@ class AlertFormatTest {
     }
 
     @Test
+    void noMessageExceedsTwoThousandCharacters() {
+        for (int length = 150; length < 200; length++) {
+            List<Alert> alerts = Collections.nCopies(10, alert("x".repeat(length), false));
+            assertThat(new AlertFormat("shop", false).text("n1", alerts)).hasSizeLessThanOrEqualTo(2000);
+        }
+    }
+
+    @Test
     void tenLongAlertsAndTheCountOfTheRestFitIntoAMessageOfWeCom() {
         String text = new AlertFormat("shop", false).text("n1", Collections.nCopies(25, alert("错".repeat(200), false)));
 

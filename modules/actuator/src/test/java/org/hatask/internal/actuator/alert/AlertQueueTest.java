@@ -6,6 +6,7 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,9 +20,11 @@ import org.hatask.internal.actuator.status.NodePhase;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the queue of node n2, with a check every five seconds. */
@@ -31,7 +34,7 @@ class AlertQueueTest {
     private static final Node N2 = aNode("n2", "b").build();
     private static final Finding FAILED = failed("mail", Severity.WARNING);
 
-    private final AlertQueue queue = new AlertQueue(0);
+    private AlertQueue queue = new AlertQueue(0);
     private Node self = N2;
     private List<Node> members = List.of(N2);
     private NodePhase phase = NodePhase.RUNNING;
@@ -139,7 +142,146 @@ class AlertQueueTest {
         assertThat(during(60, FAILED)).isEmpty();
 
         members = List.of(N2);
-        assertThat(during(60, FAILED)).containsExactly("120 WARNING mail");
+        assertThat(during(600, FAILED)).containsExactly("415 WARNING mail");
+    }
+
+    @Test
+    void aNewFirstMemberDoesNotPostponeWhatTheFormerOneMayNotHaveSent() {
+        Finding recent = failed("recent", Severity.WARNING);
+        members = List.of(N1, N2);
+        during(60, FAILED);
+        during(40, FAILED, recent);
+        members = List.of(N2);
+
+        assertThat(during(60, failed("mail", Severity.CRITICAL), recent))
+                .containsExactly("100 CRITICAL mail", "100 WARNING recent");
+    }
+
+    @Test
+    void aCrashOfTheFirstMemberRepeatsItsConcerns() {
+        members = List.of(N1, N2);
+        during(60, FAILED);
+        members = List.of(N2);
+
+        assertThat(during(60, FAILED, warning(Runbook.NODE_GONE, Cause.GENERAL, "n1")))
+                .containsExactly("90 WARNING mail", "90 WARNING node-gone");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 5", "3, 20", "3, 60", "8, 10", "8, 40", "8, 240"})
+    void eachDeploymentRepeatsAConcernOnce(int nodes, int secondsPerNode) {
+        Map<Node, AlertQueue> queues = new LinkedHashMap<>();
+        for (int deployment = 0; deployment < 4; deployment++) {
+            int messages = 0;
+            for (int i = 0; i < nodes; i++) {
+                String id = "n" + i;
+                queues.keySet().removeIf(node -> node.id().equals(id));
+                queues.put(startedNow(id), new AlertQueue(0));
+                messages += countMessages(queues, secondsPerNode);
+            }
+            assertThat(messages + countMessages(queues, 600)).isOne();
+        }
+    }
+
+    private Node startedNow(String id) {
+        return aNode(id, "at" + second).startedAt(Instant.ofEpochSecond(second)).build();
+    }
+
+    /** Lets the same time pass on each node. */
+    private int countMessages(Map<Node, AlertQueue> queues, int seconds) {
+        members = List.copyOf(queues.keySet());
+        int start = second;
+        int messages = 0;
+        for (Node node : members) {
+            self = node;
+            queue = queues.get(node);
+            second = start;
+            messages += during(seconds, FAILED).size();
+        }
+        return messages;
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "TASKS_FAILED,",
+        "FAILED_AFTER_COMMIT,",
+        "KEY_HALTED,",
+        "SCHEDULE_STALLED,",
+        "BATCH_STUCK,",
+        "LONG_RUN, n",
+        "MASTER_TASK_FAILING, n",
+        "COMPONENT_FAILED, n",
+        "NO_MASTER, n"
+    })
+    void aFaultWithChangingExamplesHasOneStartAndNoEnd(Runbook runbook, String nodePrefix) {
+        List<String> posted = new ArrayList<>();
+        for (int i = 1; i < 6; i++) {
+            Subject example = new Subject("mail", "run" + i, "customer" + i, "batch" + i);
+            String node = nodePrefix == null ? null : nodePrefix + i;
+            posted.addAll(during(20 * i, finding(runbook, Cause.GENERAL, node, example, Severity.WARNING, "mail")));
+        }
+
+        assertThat(posted).containsExactly("30 WARNING mail");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "NODE_GONE, GENERAL, n3, 3600",
+        "MASTER_TASK_FAILING, GENERAL, n2, 3600",
+        "STORE_WENT_BACK, GENERAL, , 3600",
+        "FAILED_AFTER_COMMIT, GENERAL, , 3600",
+        "LONG_RUN, OVERDUE, , 60",
+        "NODE_UNREACHABLE, GENERAL, n3, 60",
+        "NODE_SICK, MARK, n3, 60",
+        "TASKS_NOT_SCHEDULED, GENERAL, , 60"
+    })
+    void aConcernThatOnlyLosesItsEvidenceIsNotResolved(Runbook runbook, Cause cause, String node, int seconds) {
+        members = List.of(N2.withSchedulingOff(true));
+        Finding fault = finding(runbook, cause, node, FAILED.subject(), Severity.WARNING, "fault");
+        assertThat(during(seconds, fault)).hasSize(1);
+
+        assertThat(during(600)).isEmpty();
+        assertThat(during(seconds, fault)).as("an early return").isEmpty();
+        assertThat(during(3600)).isEmpty();
+        assertThat(during(seconds, fault)).as("a late return").hasSize(1);
+    }
+
+    @Test
+    void aGoneNodeIsResolvedWhenItIsReplacedOrReturns() {
+        Finding gone = warning(Runbook.NODE_GONE, Cause.GENERAL, "n3");
+        during(60, gone);
+        assertThat(during(60)).containsExactly("90 ended node-gone");
+
+        during(3600, gone);
+        during(60);
+        members = List.of(N2, startedNow("n3"));
+        assertThat(during(60)).containsExactly("3780 ended node-gone");
+    }
+
+    @Test
+    void aMasterTaskIsResolvedByASuccessAndNotByAnotherMaster() {
+        Node master = startedNow("n3");
+        var problems = Map.of("mail", new NodeMarks.MasterTaskProblem("keeps failing", false));
+        members = List.of(N2, master.withMarks(new NodeMarks(false, null, Map.of(), null, false, problems, List.of())));
+        during(
+                60,
+                finding(Runbook.MASTER_TASK_FAILING, Cause.GENERAL, "n3", FAILED.subject(), Severity.WARNING, "mail"));
+
+        assertThat(during(60)).as("a hand-over").isEmpty();
+        members = List.of(N2, startedNow("n3"));
+        assertThat(during(60)).as("a restart").isEmpty();
+        members = List.of(N2, master);
+        assertThat(during(60)).containsExactly("180 ended mail");
+    }
+
+    @Test
+    void aFailureThatAHaltedKeyHidesIsNotResolved() {
+        during(60, FAILED);
+
+        assertThat(during(
+                        60,
+                        finding(Runbook.KEY_HALTED, Cause.GENERAL, null, FAILED.subject(), Severity.WARNING, "key")))
+                .containsExactly("90 WARNING key");
     }
 
     static Stream<Finding> observations() {
@@ -188,7 +330,7 @@ class AlertQueueTest {
     void aMemberThatKeepsRestartingIsNotFirst() {
         members = List.of(N1, N2);
         during(20, FAILED);
-        members = List.of(aNode("n1", "restarted").build(), N2);
+        members = List.of(startedNow("n1"), N2);
 
         assertThat(during(20, FAILED)).containsExactly("30 WARNING mail");
     }

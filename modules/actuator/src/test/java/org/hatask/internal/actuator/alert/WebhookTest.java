@@ -57,12 +57,28 @@ class WebhookTest {
 
     @Test
     void theTextIsEscapedAndTheStartOfTheResponseIsLogged(CapturedOutput log) throws Exception {
-        server.createContext("/", respond(200, "{\"errcode\":310000}" + "x".repeat(100_000)));
+        server.createContext("/", respond(200, "{\"errcode\":0}" + "x".repeat(100_000)));
 
         assertThat(webhook.post(http, "\"错\"\n\\ $1 {text}", LONG)).isTrue();
 
         assertThat(received).hasValue("{\"content\":\"\\\"错\\\"\\n\\\\ $1 {text}\"}");
-        assertThat(log).contains("status 200, response '{\"errcode\":310000}").doesNotContain("x".repeat(300));
+        assertThat(log).contains("status 200, response '{\"errcode\":0}").doesNotContain("x".repeat(300));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"errcode\":130101}", "{\"errcode\":-1}", "{\"code\":11232}", "{\"code\":\"9499\"}"})
+    void anErrorCodeWithStatus200IsAFailure(String response) throws Exception {
+        server.createContext("/", respond(200, response));
+
+        assertThat(webhook.post(http, "text", LONG)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "ok", "1", "{\"code\":0,\"data\":{\"code\":7}}", "{\"code\":200}"})
+    void otherResponsesWithStatus200AreSuccesses(String response) throws Exception {
+        server.createContext("/", respond(200, response));
+
+        assertThat(webhook.post(http, "text", LONG)).isTrue();
     }
 
     @Test

@@ -3,19 +3,18 @@ package org.hatask.internal.durable.transaction;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayDeque;
-import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
-/** Keeps for the status the latest exceptions that tasks on this node have thrown after their success had committed. Thread-safe. */
+/** Keeps for the status the latest exception that each task has thrown on this node after its success had committed. Thread-safe. */
 public final class FailuresAfterCommit {
 
-    private static final int KEPT = 10;
     private static final Duration REPORTED_FOR = Duration.ofHours(1);
 
     public record Failure(String task, String taskId, String error, Instant at) {}
 
-    private final Deque<Failure> failures = new ArrayDeque<>();
+    private final Map<String, Failure> failuresByTask = new TreeMap<>();
     private final Clock clock;
 
     public FailuresAfterCommit(Clock clock) {
@@ -23,14 +22,13 @@ public final class FailuresAfterCommit {
     }
 
     synchronized void add(String task, String taskId, String error) {
-        failures.add(new Failure(task, taskId, error, clock.instant()));
-        if (failures.size() > KEPT) {
-            failures.remove();
-        }
+        failuresByTask.put(task, new Failure(task, taskId, error, clock.instant()));
     }
 
     public synchronized List<Failure> recent() {
-        failures.removeIf(failure -> failure.at().plus(REPORTED_FOR).isBefore(clock.instant()));
-        return List.copyOf(failures);
+        failuresByTask
+                .values()
+                .removeIf(failure -> failure.at().plus(REPORTED_FOR).isBefore(clock.instant()));
+        return List.copyOf(failuresByTask.values());
     }
 }
