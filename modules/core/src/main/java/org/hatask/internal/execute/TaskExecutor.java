@@ -98,6 +98,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
+    private final StackSampler stacks = new StackSampler();
     private volatile boolean closed;
     private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
 
@@ -587,14 +588,14 @@ public final class TaskExecutor implements AutoCloseable {
         threads.pools().forEach(FairPool::resume);
     }
 
-    private static void stopIfOverdue(RunningAttempt runningAttempt, long now) {
+    private void stopIfOverdue(RunningAttempt runningAttempt, long now) {
         if (runningAttempt.isOverdue(now) && runningAttempt.stopReason() == null) {
             log.warn(
                     "Task {} exceeded its timeout of {}; interrupting it."
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
                     runningAttempt.details(),
                     runningAttempt.details().task().timeoutText(),
-                    runningAttempt.describeStack());
+                    stacks.describe(runningAttempt, now));
             runningAttempt.stop(RunningAttempt.StopCause.TIMED_OUT);
         }
     }
@@ -679,7 +680,7 @@ public final class TaskExecutor implements AutoCloseable {
      * Stops the attempt, and logs its stack if most of its time is over. The timeout of a remote or nested call
      * expires at the caller first, and then reaches the attempt as a cancellation.
      */
-    private static void logAndStop(RunningAttempt runningAttempt, RunningAttempt.StopCause cause, String reason) {
+    private void logAndStop(RunningAttempt runningAttempt, RunningAttempt.StopCause cause, String reason) {
         boolean isLate = runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0;
         if (runningAttempt.stopReason() == null && (isLate || runningAttempt.isDurable())) {
             log.info(
@@ -687,7 +688,7 @@ public final class TaskExecutor implements AutoCloseable {
                     runningAttempt.details(),
                     Durations.format(runningAttempt.runningFor()),
                     reason,
-                    isLate ? runningAttempt.describeStack() : "");
+                    isLate ? stacks.describe(runningAttempt, nanoTime.getAsLong()) : "");
         } else {
             log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
         }

@@ -773,6 +773,27 @@ class TaskExecutorTest {
     }
 
     @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void manyTimeoutsOfATaskLogOneStackInTenSeconds(CapturedOutput output) throws InterruptedException {
+        frozenNanos = System.nanoTime();
+
+        for (int i = 0; i < 4; i++) {
+            CountDownLatch started = new CountDownLatch(1);
+            CompletableFuture<Outcome> outcome = local(attempt("hold", Duration.ofSeconds(3), 0), () -> {
+                started.countDown();
+                return desk.hold("a");
+            });
+            started.await();
+            frozenNanos += Duration.ofSeconds(4).toNanos();
+            assertThat(outcome).succeedsWithin(LONG);
+        }
+
+        assertThat(output.getAll().lines().filter(line -> line.contains("exceeded its timeout of")))
+                .map(line -> line.contains("The stack of its thread"))
+                .containsExactly(true, false, false, true);
+    }
+
+    @Test
     void aCallerThatGivesUpInterruptsTheTask() throws InterruptedException {
         CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
         desk.entered.await();
