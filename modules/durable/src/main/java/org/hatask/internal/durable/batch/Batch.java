@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** A mutable copy of a row of {@code ha_batch}, which one thread reads, changes and writes. The SQL script describes the columns. */
 public final class Batch {
 
-    /** An unfinished batch is checked at least this often, unless it only awaits the next attempt of its parent. */
+    /** An unfinished batch is checked at least this often. */
     public static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(10);
 
     static final Duration MIN_CHECK_INTERVAL = Duration.ofSeconds(1);

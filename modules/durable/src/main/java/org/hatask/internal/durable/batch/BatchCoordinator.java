@@ -64,7 +64,7 @@ final class BatchCoordinator {
 
     private void poll() {
         Instant now = store.now();
-        // Every batch with work in progress is due within this time, and so keeps the poll awake.
+        // Every unfinished batch is due within this time, and so keeps the poll awake.
         List<Batch> dueSoon = store.batches().due(now.plus(Batch.MAX_CHECK_INTERVAL), BATCHES_PER_ROUND);
         if (!dueSoon.isEmpty()) {
             jobs.wake(Job.POLL_BATCHES);

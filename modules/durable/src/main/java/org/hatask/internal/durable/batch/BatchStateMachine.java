@@ -47,9 +47,6 @@ record BatchStateMachine(
     /** The pause after which the deletion of a batch that is still needed is tried again. */
     private static final Duration DELETION_PAUSE = Duration.ofHours(1);
 
-    /** The interval of the checks while a batch {@linkplain #onlyAwaitsAttempt only awaits an attempt}. */
-    private static final Duration WAITING_PARENT_INTERVAL = Duration.ofMinutes(5);
-
     /** Makes one advance. Returns whether another advance of this batch should follow at once. */
     boolean advance(Batch batch) {
         try {
@@ -88,7 +85,7 @@ record BatchStateMachine(
         } else if (batch.checkAt.isAfter(now) && positions.equals(List.of(batch.settled, batch.scanned))) {
             return false;
         }
-        batch.checkAt = onlyAwaitsAttempt(batch) ? now.plus(WAITING_PARENT_INTERVAL) : nextCheck(batch, now);
+        batch.checkAt = nextCheck(batch, now);
         if (!store.write(batch)) {
             return false;
         }
@@ -98,19 +95,6 @@ record BatchStateMachine(
             batch.outerId().ifPresent(sweeps.wake());
         }
         return hasMore;
-    }
-
-    /**
-     * Returns whether the parent waits in its queue, and no child would start or be cancelled if the parent ended there. The next attempt
-     * writes the batch before it can submit a child, which makes the batch due again. An expiry requests no check, so a parent that can
-     * expire does not count.
-     */
-    private boolean onlyAwaitsAttempt(Batch batch) {
-        return batch.state == Batch.State.STAGING
-                && batch.parent.isStored()
-                && tasks.summaries(List.of(batch.id)).stream()
-                        .anyMatch(parent -> parent.isWaiting() && parent.expiresAt() == null)
-                && !store.hasCommittedChildren(batch.id);
     }
 
     /** A batch that has not changed for long is checked less often. The node on which a member finishes checks the batch at once. */

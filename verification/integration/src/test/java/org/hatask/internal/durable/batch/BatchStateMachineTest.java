@@ -112,6 +112,17 @@ class BatchStateMachineTest {
     }
 
     @Test
+    void aBatchIsCheckedWhileItsParentWaits() {
+        tasks.submit(List.of(task("b").edit(draft -> draft.expiresAt = null)));
+        attempt(null, 1, List.of());
+        seconds.addAndGet(3600);
+
+        advance();
+
+        assertThat(store.due(tasks.now().plusSeconds(10), 9)).hasSize(1);
+    }
+
+    @Test
     void aScheduleWaitsForTheCommittedChildrenOfAFailedParent() {
         failInnerParent();
         advance("c0");
@@ -138,38 +149,6 @@ class BatchStateMachineTest {
         advance();
 
         assertThat(store.hasUnfinished("parent", "s", "next")).isFalse();
-    }
-
-    @Test
-    void aBatchWithoutCommittedChildrenIsRarelyCheckedUntilItsParentRunsAgain() {
-        tasks.submit(List.of(task("b").edit(draft -> draft.expiresAt = null)));
-        attempt(null, 1, List.of());
-        seconds.incrementAndGet();
-        advance();
-        assertThat(store.due(tasks.now().plusSeconds(60), 9)).isEmpty();
-
-        attempt(null, 2, List.of());
-        assertThat(store.due(tasks.now().plusSeconds(1), 9)).hasSize(1);
-
-        tasks.submit(List.of(task("committed").edit(draft -> {
-            draft.state = TaskState.STAGED;
-            draft.batch = new BatchMember("b", 0, false);
-        })));
-        seconds.incrementAndGet();
-        advance();
-        assertThat(store.due(tasks.now().plus(Batch.MAX_CHECK_INTERVAL), 9)).hasSize(1);
-    }
-
-    @Test
-    void aBatchIsCheckedOftenWhileItsWaitingParentCanExpire() {
-        tasks.submit(
-                List.of(task("b").edit(draft -> draft.expiresAt = tasks.now().plusSeconds(30))));
-        attempt(null, 1, List.of());
-        seconds.incrementAndGet();
-
-        advance();
-
-        assertThat(store.due(tasks.now().plus(Batch.MAX_CHECK_INTERVAL), 9)).hasSize(1);
     }
 
     @Test
