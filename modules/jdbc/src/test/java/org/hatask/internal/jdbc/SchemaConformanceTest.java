@@ -169,7 +169,8 @@ abstract class SchemaConformanceTest {
                     DedicatedConnection.own(connection),
                     schema.tables(database.dialect()).stream()
                             .map(table -> "SELECT 1 FROM " + table)
-                            .toList());
+                            .toList(),
+                    true);
         }
     }
 

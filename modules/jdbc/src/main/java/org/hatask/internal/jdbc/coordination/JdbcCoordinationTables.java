@@ -47,6 +47,8 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
     /** False until the tables were checked, and again after an error about a table. */
     private boolean tablesChecked;
 
+    private boolean isFirstCheck = true;
+
     /** Set by the first connection. */
     private @Nullable SqlTemplates templates;
 
@@ -66,7 +68,8 @@ final class JdbcCoordinationTables implements CoordinationTables, AutoCloseable 
                 templates = current;
                 if (!tablesChecked) {
                     List<String> probes = PROBES.stream().map(current::sql).toList();
-                    settings.schema().ensure(connection, probes);
+                    settings.schema().ensure(connection, probes, isFirstCheck);
+                    isFirstCheck = false;
                     tablesChecked = true;
                 }
                 // These tables stay small, so a cached plan stays good.

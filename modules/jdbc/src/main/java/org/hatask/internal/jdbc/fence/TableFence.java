@@ -225,7 +225,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
             pool.execute(CHECK_TIMEOUT, connection -> {
                 FenceDialect supported = (FenceDialect) Dialects.require(connection.jdbc(), DATA_SOURCE_NAME);
                 dialect = supported;
-                schema.ensure(connection, List.of("SELECT " + supported.fenceColumns() + " FROM " + table));
+                schema.ensure(connection, List.of("SELECT " + supported.fenceColumns() + " FROM " + table), true);
                 return findTable(connection);
             });
         } catch (SQLException e) {

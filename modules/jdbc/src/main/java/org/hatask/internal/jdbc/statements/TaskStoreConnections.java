@@ -262,7 +262,7 @@ public final class TaskStoreConnections implements AutoCloseable {
         SqlTemplates configured = templatesFor(connection.jdbc(), settings.prefix());
         List<String> probes = new ArrayList<>(List.of(configured.sql("SELECT {columns} FROM {tasks}")));
         schema.tables(connection.dialect()).forEach(table -> probes.add("SELECT 1 FROM " + table));
-        schema.ensure(connection, probes);
+        schema.ensure(connection, probes, location.get() == null);
         TableLocation found = location.get();
         // A borrowed connection may still have the schema of a tenant, so the first result is kept.
         if (found == null || !connection.isBorrowed() || !found.follow(connection)) {

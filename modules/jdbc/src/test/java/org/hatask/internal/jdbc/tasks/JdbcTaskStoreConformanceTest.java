@@ -1321,6 +1321,26 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         newest.checkVersion();
     }
 
+    @Test
+    void onlyTheStartNeedsAListedVersion() {
+        newest.checkVersion();
+        TABLES.forEach(table -> jdbc.execute("DELETE FROM " + table));
+
+        newest.checkVersion();
+        // After an error about a table, the store checks all tables again.
+        jdbc.execute("ALTER TABLE ha_control RENAME COLUMN paused TO halted");
+        assertThatExceptionOfType(SchemaException.class).isThrownBy(newest::paused);
+        jdbc.execute("ALTER TABLE ha_control RENAME COLUMN halted TO paused");
+        transaction.executeWithoutResult(status -> submit(task("mail").build(newest)));
+
+        assertThat(pending(newest)).hasSize(1);
+        if (database() != Database.H2) {
+            try (JdbcTaskStore starting = new JdbcTaskStore(pool, settings())) {
+                assertThatThrownBy(starting::afterPropertiesSet).hasMessageContaining("is missing or empty");
+            }
+        }
+    }
+
     /** Uses a loop, because a parameterized test would create all tables again for each table. */
     @Test
     void aMissingTableIsNamedWithTheScriptThatMakesIt() {
