@@ -187,7 +187,7 @@ public interface TaskContext {
      * on the data source of the task store includes the value, and fails to commit if this attempt no longer owns the task.
      *
      * @param value any value that a task could return; not null
-     * @throws Error instead of an exception, if the attempt was interrupted, as for {@link #step(String, Class, TaskStep)}
+     * @throws Error instead of an exception, if the task would start again, as for {@link #step(String, Class, TaskStep)}
      * @throws TaskStoreException if the value is too large, or if a task with {@link NodeLoss#FAIL} has lost its claim
      * @throws IllegalStateException if the task is not durable
      * @throws IllegalArgumentException if the value is null
@@ -209,9 +209,11 @@ public interface TaskContext {
      * <p>A step runs again if it throws, if the attempt is {@linkplain #isCancelled() stopped} during the step, or if the node dies before
      * the result is stored. Its exception arrives unchanged, even a checked exception, which this method does not declare.
      *
-     * <p>If the attempt was interrupted by a shutdown, or by a lost mastership, lease or claim, this method throws an {@link Error} instead
-     * of any exception. So a {@code catch} block does not undo a step that the next attempt will skip. Do not catch the error. Advice on the
-     * task's method gets an ordinary exception. A task with {@link NodeLoss#FAIL} has no next attempt, and gets the exception.
+     * <p>If HA Task would start the task again even without {@link HaTask#retry()}, this method throws an {@link Error} instead of any
+     * exception. So a {@code catch} block does not undo a step that the next attempt will skip. The causes are an interruption, a lost
+     * claim, a database outage while additional attempts remain, a snooze, and a stored result that cannot be read. With
+     * {@link NodeLoss#FAIL}, only the last two start the task again. Do not catch the error. Advice on the task's method gets an ordinary
+     * exception.
      *
      * <p>Once a shutdown of the node has begun, or a hand-over of the task's mastership, this method stops the attempt instead of starting
      * a new step. It does not if another step is running, if an open transaction holds a finished step, if only this node can finish the
@@ -232,7 +234,6 @@ public interface TaskContext {
      *     {@link NodeLoss#FAIL} was interrupted
      * @throws TaskStoreException if a task with {@link NodeLoss#FAIL} has lost its claim, or if the result is too large or cannot be
      *     serialized. In the second case the step does not run again, and later attempts get this exception too
-     * @throws HaException if the stored result cannot be read as that type, as for {@link #checkpoint}
      */
     default <T extends @Nullable Object> T step(String name, Class<@NonNull T> type, TaskStep<T> step) {
         return CheckedExceptions.passThrough(step);

@@ -38,7 +38,7 @@ public class TaskOutcomeUnknownException extends TaskException {
 
     /**
      * Returns why the outcome is unknown. If a durable task or a scheduled run does not catch this exception, its own attempt also counts as
-     * lost or interrupted.
+     * lost or interrupted. A lost call inside a {@linkplain TaskContext#step(String, Class, TaskStep) step} is an ordinary failure instead.
      */
     public Reason reason() {
         return reason;

@@ -89,10 +89,11 @@ public final class RetryPolicy {
      * Returns how many attempts of a durable task or a scheduled run may fail, if this is the latest failure.
      *
      * @param declared the {@code maxAttempts} of the task
+     * @param outlastsOutage whether an outage of a database may earn additional attempts
      */
-    public int allowedFailures(Outcome.Failed failed, int declared, boolean rerunsOnNodeLoss) {
+    public int allowedFailures(Outcome.Failed failed, int declared, boolean outlastsOutage) {
         int allowed = covers(failed) ? declared : 1;
-        return rerunsOnNodeLoss && !matches(settings.noRetryFor(), failed) && DatabaseOutages.caused(failed)
+        return outlastsOutage && !matches(settings.noRetryFor(), failed) && DatabaseOutages.caused(failed)
                 ? Math.max(allowed, attemptsInOutage)
                 : allowed;
     }

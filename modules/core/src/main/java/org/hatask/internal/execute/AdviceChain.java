@@ -202,7 +202,7 @@ public final class AdviceChain {
             Object result;
             try {
                 result = super.proceed();
-            } catch (AttemptInterruptedError e) {
+            } catch (RerunError e) {
                 // A circuit breaker does not release its permit after an Error.
                 throw guard.translate(e.exception());
             } catch (Exception e) {

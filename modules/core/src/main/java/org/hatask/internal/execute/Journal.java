@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.hatask.TaskContext;
 import org.hatask.TaskStep;
 import org.jspecify.annotations.Nullable;
@@ -17,20 +18,23 @@ public interface Journal {
         return TaskContext.find().orElse(null) instanceof RunningAttempt attempt ? attempt.journal() : null;
     }
 
-    /** Throws as {@link TaskContext#step} does after an interruption, if the current thread executes an interrupted attempt. */
-    static void throwIfInterrupted(Exception exception) {
+    /** Throws a {@link RerunError} if a {@linkplain TaskContext#step step} of the current thread's task would do so for this exception. */
+    static void throwIfRerun(Exception exception) {
         if (TaskContext.find().orElse(null) instanceof RunningAttempt attempt) {
-            attempt.throwIfInterrupted(exception);
+            attempt.throwIfRerun(exception);
         }
     }
 
-    /** Asks the store whether the attempt has lost its claim on the task. Returns false if the store does not respond. */
-    default boolean hasLostClaim() {
+    /** Asks the store whether the attempt has lost its claim, and waits during an outage. Returns false if a stop ends the wait. */
+    default boolean hasLostClaim(BooleanSupplier isStopped) {
         return false;
     }
 
-    /** Returns whether the task would start again after this exception without counting a failure, although the attempt was not stopped. */
-    default boolean isInterruption(Outcome.Failed failed) {
+    /**
+     * Decides whether this exception of a step starts the task again even without {@code retry}, although the attempt was not stopped.
+     * After false, only {@code retry} repeats an attempt that fails with the exception. Does not wait for the store.
+     */
+    default boolean decideRerun(Outcome.Failed failed) {
         return false;
     }
 

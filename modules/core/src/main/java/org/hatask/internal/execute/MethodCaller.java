@@ -178,7 +178,7 @@ final class MethodCaller {
     }
 
     private void finish(RunningAttempt runningAttempt, long startNanos, MethodResult returned) {
-        Throwable error = AttemptInterruptedError.unwrap(returned.error());
+        Throwable error = RerunError.unwrap(returned.error());
         Outcome original = outcome(runningAttempt, returned.stop(), returned.result(), error);
         long now = nanoTime.getAsLong();
         long took = now - startNanos;

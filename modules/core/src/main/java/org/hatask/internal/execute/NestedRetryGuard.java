@@ -66,7 +66,7 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
         }
         try {
             return guard.tries().run(invocation::proceed);
-        } catch (Exception | AttemptInterruptedError e) {
+        } catch (Exception | RerunError e) {
             // Ends the pause before the next try. Inner advice has already rolled back, without the flag.
             attempt.restoreInterrupt();
             throw e;

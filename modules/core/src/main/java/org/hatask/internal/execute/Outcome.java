@@ -106,7 +106,7 @@ public sealed interface Outcome {
         }
 
         /** Returns a snooze if the exception or one of its causes requests one, and otherwise this failure. */
-        Outcome orSnoozed() {
+        public Outcome orSnoozed() {
             return causes().filter(SnoozeException.class::isInstance)
                     .map(SnoozeException.class::cast)
                     .findFirst()

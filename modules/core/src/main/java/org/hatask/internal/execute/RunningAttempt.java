@@ -427,7 +427,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         try {
             journal.saveCheckpoint(value);
         } catch (RuntimeException e) {
-            throwIfInterrupted(e);
+            throwIfRerun(e);
             throw e;
         }
     }
@@ -454,28 +454,32 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             try {
                 return (T) journal.step(name, boxed, unlessStopped, betweenSteps);
             } catch (Exception e) {
-                throwIfInterrupted(e);
+                throwIfRerun(e);
                 throw e;
             }
         });
     }
 
-    /** Throws an {@link AttemptInterruptedError} if the task would not fail with this exception, but start again. */
-    void throwIfInterrupted(Exception exception) {
-        if (journal == null || attempt.task().onNodeLoss() == NodeLoss.FAIL) {
+    /** Throws a {@link RerunError} if the task would start again after this exception, even without {@code retry}. */
+    void throwIfRerun(Exception exception) {
+        if (journal == null) {
             return;
         }
-        // A node that was frozen gets its interrupt only some time after it has woken up.
-        if (hasLostMastership()) {
-            stop(StopCause.MASTERSHIP_LOST);
-        } else if (!isCancelled() && journal.hasLostClaim()) {
-            stop(StopCause.CLAIM_ENDED);
+        boolean rerunsAfterException = !isCancelled() && journal.decideRerun(Outcome.Failed.of(exception));
+        boolean rerunsAfterInterruption = attempt.task().onNodeLoss() == NodeLoss.RERUN;
+        if (rerunsAfterInterruption) {
+            // A node that was frozen gets its interrupt only some time after it has woken up.
+            if (hasLostMastership()) {
+                stop(StopCause.MASTERSHIP_LOST);
+            } else if (!rerunsAfterException && !isCancelled() && journal.hasLostClaim(this::isCancelled)) {
+                stop(StopCause.CLAIM_ENDED);
+            }
         }
         StopCause cause = stopReasonAtFinish(true);
-        if (cause != null ? cause.isInterruption() : journal.isInterruption(Outcome.Failed.of(exception))) {
+        if (cause == null ? rerunsAfterException : (cause.isInterruption() && rerunsAfterInterruption)) {
             // On a virtual thread, the flag would make a rollback fail, whose exception would replace the error.
             clearInterrupt();
-            throw new AttemptInterruptedError(attempt, exception);
+            throw new RerunError(attempt, exception);
         }
     }
 

@@ -2,10 +2,13 @@ package org.hatask.integration.durable;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchException;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -13,9 +16,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.h2.jdbc.JdbcConnection;
 import org.hatask.Delivery;
 import org.hatask.DurableTask;
 import org.hatask.HaTask;
@@ -26,13 +31,16 @@ import org.hatask.Role;
 import org.hatask.SnoozeException;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskContext;
+import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskState;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
 import org.hatask.integration.EngineAlone;
+import org.hatask.integration.FlakyDatabase;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
 import org.hatask.spi.TaskMigration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeEach;
@@ -51,6 +59,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -63,12 +72,13 @@ import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.function.ThrowingConsumer;
 
 /** Tests named steps. Each test supplies the body of a task. */
 @TasksInH2
 @HaClusterTest(
         nodes = 1,
-        classes = {EngineAlone.Application.class, StepsTest.Application.class})
+        classes = {EngineAlone.Application.class, StepsTest.Application.class, FlakyDatabase.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
 class StepsTest {
@@ -163,6 +173,19 @@ class StepsTest {
                 delivery = Delivery.DURABLE,
                 retry = @Retry(maxAttempts = 2, delay = "1ms", multiplier = 1e7))
         public void retried() throws Exception {
+            once();
+        }
+
+        @HaTask(name = "withoutPauses", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "1ms"))
+        public void withoutPauses() throws Exception {
+            once();
+        }
+
+        @HaTask(
+                name = "excluding",
+                delivery = Delivery.DURABLE,
+                retry = @Retry(maxAttempts = 2, delay = "1ms", noRetryFor = DataAccessException.class))
+        public void excluding() throws Exception {
             once();
         }
 
@@ -261,6 +284,7 @@ class StepsTest {
     private final HaTasks tasks;
     private final Work work;
     private final TaskOperator operator;
+    private final FlakyDatabase database;
     private final JdbcTemplate jdbc;
     private final PlatformTransactionManager transactions;
 
@@ -268,7 +292,8 @@ class StepsTest {
         tasks = cluster.node("n1").bean(HaTasks.class);
         work = cluster.node("n1").bean(Work.class);
         operator = TaskOperator.at(cluster.node("n1"));
-        jdbc = new JdbcTemplate(cluster.node("n1").bean(DataSource.class));
+        database = cluster.node("n1").bean(FlakyDatabase.class);
+        jdbc = new JdbcTemplate(database);
         transactions = cluster.node("n1").bean(PlatformTransactionManager.class);
     }
 
@@ -693,6 +718,113 @@ class StepsTest {
 
         assertThat(task.state()).isEqualTo(TaskState.FAILED);
         assertThat(EVENTS).containsExactly("refund 2");
+    }
+
+    @Test
+    void aFailedStepWaitsUntilTheStoreSaysWhetherTheClaimIsLost() {
+        Body cutOff = context -> context.step("ship", () -> {
+            Thread own = Thread.currentThread();
+            AtomicInteger requests = new AtomicInteger();
+            database.loseRequests(any -> Thread.currentThread() == own && requests.incrementAndGet() <= 3);
+            loseClaim(context);
+            throw new IOException("the network is down");
+        });
+
+        assertThat(eventsAfter("observed", cutOff)).containsExactly("advice saw an exception");
+        database.reconnect();
+    }
+
+    @Test
+    void aSnoozeAndAnUnreadableResultPassTheCatchOfTheTask() {
+        Body snoozes = context -> context.step("ship", () -> snoozeOnce(context));
+        assertThat(run("once", refunding(snoozes)).state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(run("observedAtMostOnce", refunding(snoozes)).state()).isEqualTo(TaskState.SUCCEEDED);
+
+        body = refunding(context -> {
+            if (context.attempt() == 1) {
+                context.step("charge", () -> {});
+                snoozes.run(context);
+            }
+            context.step("charge", Receipt.class, () -> null);
+        });
+        String id = tasks.prepare("once").submit().id();
+        await().atMost(LONG)
+                .until(() ->
+                        String.valueOf(tasks.find(id).orElseThrow().error()).contains("Receipt"));
+        tasks.cancel(id);
+
+        assertThat(EVENTS).containsExactly("advice saw an exception");
+    }
+
+    @Test
+    @Extended
+    void anOutageReachesTheCatchOfTheTaskOnlyInTheLastAttempt() {
+        Body inStatement = context -> context.step("outer", () -> context.step("ship", this::queryOnLostConnection));
+        Body inCommit = context -> context.step("ship", () -> jdbc.execute(this::loseConnection));
+
+        for (Body work : List.of(inTransaction(inStatement), inTransaction(inCommit))) {
+            DurableTask task = run("withoutPauses", context -> {
+                if (context.attempt() == 1) {
+                    refunding(work).run(context);
+                }
+            });
+            assertThat(task.attempts()).isEqualTo(2);
+        }
+        assertThat(run("withoutPauses", refunding(inStatement)).attempts()).isEqualTo(8);
+        assertThat(EVENTS).containsExactly("refund 8");
+
+        EVENTS.clear();
+        run("excluding", refunding(inTransaction(inStatement)));
+        run("observedAtMostOnce", refunding(inStatement));
+        assertThat(EVENTS).containsExactly("refund 1", "refund 1", "advice saw an exception");
+    }
+
+    @Test
+    void anExceptionThatHasReachedTheCatchEarnsNoAdditionalAttempts() {
+        DurableTask task = run("excluding", context -> {
+            throw new IllegalStateException(catchException(() -> context.step("ship", this::queryOnLostConnection)));
+        });
+
+        assertThat(task.attempts()).isEqualTo(2);
+    }
+
+    @Test
+    void onlyRetryRepeatsAStepWhoseCallHasLostItsNode() {
+        Body pay = context -> context.step("pay", () -> {
+            throw new TaskOutcomeUnknownException(
+                    "lost", "pay", "1", "n2", TaskOutcomeUnknownException.Reason.LOST, null);
+        });
+
+        assertThat(run("once", refunding(pay)).state()).isEqualTo(TaskState.FAILED);
+        assertThat(run("retried", refunding(pay)).state()).isEqualTo(TaskState.FAILED);
+
+        assertThat(EVENTS).containsExactly("refund 1", "refund 1", "refund 2");
+    }
+
+    private static Body refunding(Body work) {
+        return context -> {
+            try {
+                work.run(context);
+            } catch (RuntimeException e) {
+                throw did("refund " + context.attempt(), e);
+            }
+        };
+    }
+
+    private Body inTransaction(Body work) {
+        return context -> new TransactionTemplate(transactions)
+                .executeWithoutResult(ThrowingConsumer.of(status -> work.run(context)));
+    }
+
+    private void queryOnLostConnection() {
+        jdbc.execute((Connection connection) -> loseConnection(connection).prepareStatement("SELECT 1"));
+    }
+
+    private Connection loseConnection(Connection connection) throws SQLException {
+        connection.unwrap(JdbcConnection.class).close();
+        // The pool does not recognize the error of H2.
+        database.getHikariPoolMXBean().softEvictConnections();
+        return connection;
     }
 
     /** Uses another thread, which is outside of the task's transaction. */

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -20,6 +21,7 @@ import org.hatask.internal.execute.DatabaseOutages;
 import org.hatask.internal.execute.FailureText;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RerunError;
 import org.hatask.internal.execute.TransactionHook;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,9 @@ public final class AttemptTransactions implements TransactionHook {
 
     /** Copied from the committed checkpoint, because the thread that ends the attempt must not wait for the store. */
     private final AtomicInteger attemptOfLastReset = new AtomicInteger();
+
+    /** The threads on which Spring is about to report the failed commit or rollback of a transaction around a step. */
+    private final Set<Thread> failingAroundStep = ConcurrentHashMap.newKeySet();
 
     private volatile boolean transactionalMethod;
     private volatile @Nullable Success success;
@@ -141,7 +146,7 @@ public final class AttemptTransactions implements TransactionHook {
             writeFailure = e;
             failureInTransaction = e;
             if (!commit.changes().isEmpty()) {
-                Journal.throwIfInterrupted(e);
+                Journal.throwIfRerun(e);
             }
             throw e;
         }
@@ -192,7 +197,7 @@ public final class AttemptTransactions implements TransactionHook {
         if (wrapped != null && failed.causes().anyMatch(wrapped::equals)) {
             return Outcome.Failed.of(wrapped);
         }
-        Throwable first = Transaction.reasonOfFailedRollback(failed.error());
+        Throwable first = RerunError.unwrap(Transaction.reasonOfFailedRollback(failed.error()));
         return Optional.ofNullable(first != null ? first : failureInTransaction)
                 .filter(hidden ->
                         DatabaseOutages.caused(failed) && failed.causes().noneMatch(hidden::equals))
@@ -202,6 +207,33 @@ public final class AttemptTransactions implements TransactionHook {
     }
 
     // Checkpoints and steps
+
+    /** Records that the transaction of the calling thread, if any, encloses a step. */
+    public void onStep() {
+        Transaction.onCompletion(completion -> {
+            if (completion == Transaction.Completion.UNKNOWN) {
+                failingAroundStep.add(Thread.currentThread());
+            }
+        });
+    }
+
+    /** Keeps the exception of a step for {@link #withRealCause}. */
+    public void onStepFailure(Throwable failure) {
+        if (Transaction.isOpen()) {
+            failureInTransaction = failure;
+        }
+    }
+
+    /** Treats the failed commit or rollback around a step like an exception of that step, whose {@link RerunError} it would replace. */
+    static void afterCompletion(@Nullable Throwable failure) {
+        Journal journal = failure == null ? null : Journal.current();
+        if (journal != null
+                && journal.transactions() instanceof AttemptTransactions attempt
+                && attempt.failingAroundStep.remove(Thread.currentThread())
+                && failure instanceof Exception exception) {
+            Journal.throwIfRerun(exception);
+        }
+    }
 
     /** Returns whether a transaction has enclosed the whole method of the task. */
     public boolean isTransactionalMethod() {

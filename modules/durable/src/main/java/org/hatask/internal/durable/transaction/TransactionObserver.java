@@ -69,6 +69,16 @@ final class TransactionObserver implements TransactionExecutionListener {
         }
     }
 
+    @Override
+    public void afterCommit(TransactionExecution transaction, @Nullable Throwable failure) {
+        AttemptTransactions.afterCompletion(failure);
+    }
+
+    @Override
+    public void afterRollback(TransactionExecution transaction, @Nullable Throwable failure) {
+        AttemptTransactions.afterCompletion(failure);
+    }
+
     private static Set<Object> boundResources() {
         return new HashSet<>(TransactionSynchronizationManager.getResourceMap().keySet());
     }

@@ -10,6 +10,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaException;
 import org.hatask.TaskStep;
@@ -20,6 +21,7 @@ import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.submit.OnFailure;
@@ -111,17 +113,29 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     @Override
-    public boolean hasLostClaim() {
+    public boolean hasLostClaim(BooleanSupplier isStopped) {
         try {
-            return !steps.holdsClaim();
+            return !TaskStoreOutage.outlast(steps::holdsClaim, isStopped);
         } catch (HaException e) {
             return false;
         }
     }
 
+    /** Applies the rules for the end of the attempt to a copy of the record that has no {@code retry}. */
     @Override
-    public boolean isInterruption(Outcome.Failed failed) {
-        return rules.isInterruption(record(), failed);
+    public boolean decideRerun(Outcome.Failed failed) {
+        // The call may have run, and the task must be able to react to that.
+        if (failed.isLostCall()) {
+            claimed.markOrdinary(failed);
+        }
+        Outcome outcome = transactions.withRealCause(failed.orSnoozed());
+        TaskRecord withoutRetry = record().edit(draft -> draft.maxAttempts = 1);
+        TaskRecord ended = endWithReset(withoutRetry, rules.finalTransition(claimed, outcome, null));
+        if (!ended.isWaiting() && outcome instanceof Outcome.Failed realCause) {
+            claimed.markOrdinary(failed);
+            claimed.markOrdinary(realCause);
+        }
+        return ended.isWaiting();
     }
 
     @Override

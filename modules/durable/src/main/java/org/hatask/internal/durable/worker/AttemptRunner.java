@@ -26,6 +26,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.submit.FailureSnapshot;
 import org.hatask.internal.durable.transaction.FailuresAfterCommit;
 import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
+import org.hatask.internal.durable.worker.OutcomeRules.StopReason;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.StoredContext;
@@ -75,16 +76,6 @@ public final class AttemptRunner {
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
 
     /**
-     * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK parking limit},
-     * because a task may have caused the failure.
-     */
-    private enum StopReason {
-        NONE,
-        SHUTDOWN,
-        ENGINE_FAILURE
-    }
-
-    /**
      * Stops the engine after an unexpected error between two phases of a task. The task would otherwise stay claimed forever, under a
      * lease that is still renewed.
      */
@@ -120,7 +111,7 @@ public final class AttemptRunner {
         this.pollInterval = pollInterval;
         this.nanoTime = nanoTime;
         this.listener = listener;
-        this.rules = new OutcomeRules(store, dependencies, () -> stopReason.get() != StopReason.NONE);
+        this.rules = new OutcomeRules(store, dependencies, stopReason::get);
         this.onStored = writer.onStored();
         this.changeWriter = new ChangeWriter(writer, claimedTasks::expectsMoreOutcomes, "ha-durable-writer");
     }
@@ -250,9 +241,12 @@ public final class AttemptRunner {
                 finishCommitted(claimed, committed);
                 return;
             }
+            if (result instanceof Outcome.Failed failed) {
+                noteFailure(claimed, failed);
+            }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
             UnaryOperator<TaskRecord> end =
-                    finalTransition(claimed, journal.transactions().withRealCause(result), error);
+                    rules.finalTransition(claimed, journal.transactions().withRealCause(result), error);
             UnaryOperator<TaskRecord> transition = running -> journal.endWithReset(running, end);
             // A success stores no trace id, which keeps the usual record small.
             finish(
@@ -289,34 +283,11 @@ public final class AttemptRunner {
                 : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * Returns the final change of the record for an outcome. Serializing a result or an exception runs application code, which may throw.
-     */
-    private UnaryOperator<TaskRecord> finalTransition(
-            ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
-        if (outcome instanceof Outcome.Failed failed && rules.isCausedByShutdown(failed)) {
+    private void noteFailure(ClaimedTask claimed, Outcome.Failed failed) {
+        if (rules.isCausedByShutdown(claimed, failed)) {
             failedByShutdown.add(claimed.task().name());
-            String type = failed.error().getClass().getName();
-            return finalTransition(
-                    claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
-        }
-        boolean interrupted =
-                outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
-        if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
-            return rules.lostTransition("The HA engine of the executing node failed.");
-        }
-        if (outcome instanceof Outcome.Failed failed && failed.error() instanceof OutOfMemoryError) {
+        } else if (failed.error() instanceof OutOfMemoryError) {
             claimed.markOutOfMemory();
-        }
-        try {
-            return rules.transition(claimed, outcome, error);
-        } catch (RuntimeException | Error e) {
-            log.error(
-                    "The outcome of task {} cannot be serialized; it is recorded as unknown. The task may have "
-                            + "run; check its effects",
-                    claimed,
-                    e);
-            return rules.transition(claimed, null, e);
         }
     }
 

@@ -17,6 +17,7 @@ import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.transaction.AttemptTransactions;
 import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
+import org.hatask.internal.execute.RerunError;
 import org.hatask.internal.execute.TaskCodec;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +79,7 @@ final class AttemptSteps {
         running.set(names);
         try {
             claimed.markRecordsState();
+            transactions.onStep();
             String stored = transactions.latestCheckpoint().steps().get(name);
             Object result = stored == null ? execute(name, type, step, betweenSteps) : read(name, type, stored);
             usedNames.put(name, returns.incrementAndGet());
@@ -88,7 +90,9 @@ final class AttemptSteps {
             return result;
         } catch (Throwable e) {
             allowRepeat.run();
-            claimed.markFailedStep(name, e);
+            Throwable failure = e instanceof RerunError inner ? inner.exception() : e;
+            claimed.markFailedStep(name, failure);
+            transactions.onStepFailure(failure);
             throw e;
         } finally {
             running.set(outer);

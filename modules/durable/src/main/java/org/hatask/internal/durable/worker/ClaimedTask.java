@@ -1,7 +1,10 @@
 package org.hatask.internal.durable.worker;
 
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.hatask.Role;
@@ -10,6 +13,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +76,9 @@ public final class ClaimedTask implements Claim {
     private boolean writingProgress;
     private long nextProgressNanos;
     private long checkpointNo;
+
+    /** Weak, because a task in a loop can catch any number of exceptions. */
+    private final Set<Throwable> ordinaryExceptions = Collections.newSetFromMap(new WeakHashMap<>());
 
     /**
      * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
@@ -194,6 +201,19 @@ public final class ClaimedTask implements Claim {
     String failedStep(Predicate<Throwable> isCause) {
         FailedStep step = failedStep;
         return step != null && isCause.test(step.error()) ? step.name() : null;
+    }
+
+    /** Records that a step passes this exception to the task's {@code catch} blocks, which may undo earlier steps. */
+    synchronized void markOrdinary(Outcome.Failed failed) {
+        // With NodeLoss.FAIL, an interruption is an exception too, and not even retry may repeat it.
+        if (record.rerunsOnNodeLoss()) {
+            failed.causes().forEach(ordinaryExceptions::add);
+        }
+    }
+
+    /** Returns whether the failure comes from such an exception, even if the task has wrapped or unwrapped the exception. */
+    synchronized boolean isOrdinary(Outcome.Failed failed) {
+        return failed.causes().anyMatch(ordinaryExceptions::contains);
     }
 
     /** Returns whether the attempt builds on other commits than its claim: its own, or those of the tasks before it in its order. */

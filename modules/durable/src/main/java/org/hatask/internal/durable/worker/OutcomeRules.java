@@ -6,7 +6,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.StaleEpochException;
 import org.hatask.TaskTimeoutException;
@@ -26,6 +26,8 @@ import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Maps the outcome of an attempt to the transition of the task's record. Thread-safe.
@@ -34,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  * is one whose node may have died. Such attempts count towards the parking limit, {@link TaskSupervisor#DEATHS_TO_PARK}.
  */
 final class OutcomeRules {
+
+    private static final Logger log = LoggerFactory.getLogger(OutcomeRules.class);
 
     /** The minimum delay before a task is due again after the busy executor of this node has refused the task. */
     private static final Duration MIN_DELAY_AFTER_REFUSAL = Duration.ofMillis(200);
@@ -44,19 +48,56 @@ final class OutcomeRules {
      */
     private static final Duration DEMOTION_DELAY = Duration.ofSeconds(2);
 
+    /**
+     * The reason why this node is stopping. An engine failure counts towards the {@linkplain TaskSupervisor#DEATHS_TO_PARK parking limit},
+     * because a task may have caused the failure.
+     */
+    enum StopReason {
+        NONE,
+        SHUTDOWN,
+        ENGINE_FAILURE
+    }
+
     private final TaskStore store;
     private final TaskCodec codec;
     private final DurableDependencies dependencies;
     private final String incarnation;
-    private final BooleanSupplier isNodeStopping;
+    private final Supplier<StopReason> stopReason;
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
-    OutcomeRules(TaskStore store, DurableDependencies dependencies, BooleanSupplier isNodeStopping) {
+    OutcomeRules(TaskStore store, DurableDependencies dependencies, Supplier<StopReason> stopReason) {
         this.store = store;
         this.codec = dependencies.codec();
         this.dependencies = dependencies;
         this.incarnation = dependencies.cluster().view().self().incarnation();
-        this.isNodeStopping = isNodeStopping;
+        this.stopReason = stopReason;
+    }
+
+    /**
+     * Returns the final change of the record for an outcome. Serializing a result or an exception runs application code, which may throw.
+     */
+    UnaryOperator<TaskRecord> finalTransition(
+            ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
+        if (outcome instanceof Outcome.Failed failed && isCausedByShutdown(claimed, failed)) {
+            String type = failed.error().getClass().getName();
+            return finalTransition(
+                    claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
+        }
+        boolean interrupted =
+                outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
+        if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
+            return lostTransition("The HA engine of the executing node failed.");
+        }
+        try {
+            return transition(claimed, outcome, error);
+        } catch (RuntimeException | Error e) {
+            log.error(
+                    "The outcome of task {} cannot be serialized; it is recorded as unknown. The task may have "
+                            + "run; check its effects",
+                    claimed,
+                    e);
+            return transition(claimed, null, e);
+        }
     }
 
     /**
@@ -75,6 +116,9 @@ final class OutcomeRules {
         }
         if (outcome instanceof Outcome.Snoozed snoozed) {
             return record -> Transitions.snooze(record, store.now(), snoozed.delay(), snoozed.reason());
+        }
+        if (outcome instanceof Outcome.Failed failed && claimed.isOrdinary(failed)) {
+            return failureTransition(claimed, failed);
         }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
             return record -> Transitions.markInterrupted(record, store.now(), "A nested task call was interrupted.");
@@ -123,16 +167,8 @@ final class OutcomeRules {
                 : Transitions.markInterrupted(record, store.now(), "The task store has lost a cancellation.");
     }
 
-    /** Returns whether the exception would end the attempt as interrupted or lost, and not as failed. */
-    boolean isInterruption(TaskRecord record, Outcome.Failed failed) {
-        return isCausedByShutdown(failed)
-                || failed.isInterruptedCall()
-                || failed.isLostCall()
-                || isFirstFenceRefusal(record, failed);
-    }
-
-    boolean isCausedByShutdown(Outcome.Failed failed) {
-        return isNodeStopping.getAsBoolean() && failed.mayBeCausedByShutdown();
+    boolean isCausedByShutdown(ClaimedTask claimed, Outcome.Failed failed) {
+        return stopReason.get() != StopReason.NONE && failed.mayBeCausedByShutdown() && !claimed.isOrdinary(failed);
     }
 
     /** Describes the stored value because of which the task must wait for another node; null if there is none. */
@@ -210,7 +246,8 @@ final class OutcomeRules {
         TaskFailure failure = new TaskFailure(kind, message, error, step);
         RetryPolicy policy = readOnly ? policy(task).whileReadOnly(claimed.schedulePeriod()) : policy(task);
         return record -> {
-            int allowed = policy.allowedFailures(failed, record.maxAttempts(), record.rerunsOnNodeLoss());
+            boolean outlastsOutage = record.rerunsOnNodeLoss() && !claimed.isOrdinary(failed);
+            int allowed = policy.allowedFailures(failed, record.maxAttempts(), outlastsOutage);
             Duration delay = policy.pauseAfter(record.failures() + 1, claimed.schedulePeriod());
             return Transitions.markFailed(beforeFailure(task, record), store.now(), failure, delay, allowed);
         };

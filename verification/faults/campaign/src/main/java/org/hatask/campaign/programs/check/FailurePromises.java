@@ -18,7 +18,7 @@ import org.hatask.campaign.programs.scenario.Declaration;
 /** Checks that a task gives up only for a documented reason, and that its failure handler runs. */
 record FailurePromises(History history, List<Violation> violations) {
 
-    private static final int ATTEMPTS_AFTER_OUTAGE = 8;
+    static final int ATTEMPTS_AFTER_OUTAGE = 8;
     private static final int CRASHES_THAT_PARK = 3;
 
     void check() {

@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import org.hatask.NodeLoss;
+import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
 import org.hatask.campaign.programs.app.ProgramException;
 import org.hatask.campaign.programs.history.Attempt;
@@ -14,6 +15,7 @@ import org.hatask.campaign.programs.history.Heartbeat;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
 import org.hatask.campaign.programs.scenario.Instruction;
+import org.springframework.dao.DataAccessResourceFailureException;
 
 /** Checks steps, checkpoints and snoozes, with which a task continues where an earlier attempt has ended. */
 record StepPromises(History history, List<Violation> violations) {
@@ -33,6 +35,7 @@ record StepPromises(History history, List<Violation> violations) {
             aProgramSkipsOnlyItsOwnWork(attempt);
             aShutdownEndsAnAttemptBetweenTwoSteps(attempt);
             attempt.events(Kind.COMPENSATED).forEach(caught -> anInterruptionPassesACatch(attempt, caught));
+            attempt.events(Kind.COMPENSATED).forEach(caught -> anOutagePassesACatch(attempt, caught));
             if (attempt.endedWith(Kind.SNOOZED)) {
                 later.stream().findFirst().ifPresent(next -> aSnoozedTaskWaitsForItsDelay(attempt, next));
             }
@@ -109,6 +112,23 @@ record StepPromises(History history, List<Violation> violations) {
                 && history.declaration(attempt).onNodeLoss() != NodeLoss.FAIL) {
             violations.add(Violation.of(
                     "An interruption does not run a catch block around a step.",
+                    attempt + " has compensated after " + caught.detail(),
+                    attempt.taskId(),
+                    caught.time()));
+        }
+    }
+
+    /** A transaction that cannot begin is code between the steps, and throws another exception. */
+    private void anOutagePassesACatch(Attempt attempt, Event caught) {
+        boolean causedByAnOutage = caught.detail().startsWith(StoreUnavailableException.class.getName())
+                || caught.detail().startsWith(DataAccessResourceFailureException.class.getName());
+        if (causedByAnOutage
+                && attempt.number() < FailurePromises.ATTEMPTS_AFTER_OUTAGE
+                && !caught.stopped()
+                && !caught.mayTimeOut()
+                && history.declaration(attempt).onNodeLoss() != NodeLoss.FAIL) {
+            violations.add(Violation.of(
+                    "An outage does not run a catch block around a step while additional attempts remain.",
                     attempt + " has compensated after " + caught.detail(),
                     attempt.taskId(),
                     caught.time()));
