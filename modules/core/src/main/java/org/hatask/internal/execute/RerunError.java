@@ -27,6 +27,6 @@ public final class RerunError extends Error {
     }
 
     public static @Nullable Throwable unwrap(@Nullable Throwable thrown) {
-        return thrown instanceof RerunError interrupted ? interrupted.exception : thrown;
+        return thrown instanceof RerunError rerun ? rerun.exception : thrown;
     }
 }
