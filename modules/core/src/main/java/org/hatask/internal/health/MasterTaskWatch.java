@@ -32,8 +32,11 @@ public final class MasterTaskWatch {
     /** After this time a call counts as late, unless its task declares a longer time. */
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** A streak is no longer reported after this time without a further failure. */
-    private static final Duration REPORTED_FOR = Duration.ofMinutes(1);
+    /** After this time without a further failure, failures neither count against the node nor block it. */
+    private static final Duration RECENT_FOR = Duration.ofMinutes(1);
+
+    /** Failed calls stay in the status so long that the concern of a rare task does not end between two calls. */
+    private static final Duration REPORTED_FOR = Duration.ofHours(1);
 
     /** Keeps the member record small. */
     private static final int MAX_TASKS = 20;
@@ -47,11 +50,11 @@ public final class MasterTaskWatch {
     private static final boolean SPRING_WEB_PRESENT =
             ClassUtils.isPresent("org.springframework.web.ErrorResponse", MasterTaskWatch.class.getClassLoader());
 
-    /** The calls of one task that have failed since its last success, for the status. Rejected requests are left out. */
+    /**
+     * The calls of one task that have failed since its last success, for the status. Rejected requests are left out, and so are stored
+     * tasks, whose failures have their own concern.
+     */
     private static final class FailedCalls {
-
-        /** The retries of stored tasks can time out again and again without blocking other calls. */
-        final boolean ofStoredTask;
 
         /** The ids of the first {@link #MANY} calls. */
         final Set<String> ids = new HashSet<>();
@@ -63,10 +66,6 @@ public final class MasterTaskWatch {
         boolean timedOut;
 
         long firstAt;
-
-        FailedCalls(boolean ofStoredTask) {
-            this.ofStoredTask = ofStoredTask;
-        }
 
         void add(String id, String newHow, boolean isTimeout, long now) {
             boolean isSameKind = !ids.isEmpty() && timedOut == isTimeout;
@@ -85,7 +84,7 @@ public final class MasterTaskWatch {
         }
 
         boolean isRecent(long now) {
-            return now - lastAt < REPORTED_FOR.toNanos();
+            return now - lastAt < RECENT_FOR.toNanos();
         }
     }
 
@@ -117,7 +116,7 @@ public final class MasterTaskWatch {
         }
 
         boolean isRecent(long now) {
-            return now - lastAt < REPORTED_FOR.toNanos();
+            return now - lastAt < RECENT_FOR.toNanos();
         }
     }
 
@@ -144,13 +143,15 @@ public final class MasterTaskWatch {
                 lastSuccessAt = now;
             } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
                 streak(task).add(FailureStreak.describe(failed), false, false, now);
-                if (!isRejectedRequest(task, failed.error())) {
+                if (!task.isStored() && !isRejectedRequest(task, failed.error())) {
                     failedCalls(task).add(taskId, FailureStreak.describe(failed), false, now);
                 }
             } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
                 boolean ranWholeTimeout = FailureStreak.ranWholeTimeout(task, tookNanos);
                 streak(task).add(FailureStreak.describeTimeouts(task), true, ranWholeTimeout, now);
-                failedCalls(task).add(taskId, FailureStreak.describeTimeouts(task), true, now);
+                if (!task.isStored()) {
+                    failedCalls(task).add(taskId, FailureStreak.describeTimeouts(task), true, now);
+                }
             }
         }
     }
@@ -160,7 +161,7 @@ public final class MasterTaskWatch {
     }
 
     private FailedCalls failedCalls(TaskDefinition task) {
-        return failedCalls.computeIfAbsent(task.name(), name -> new FailedCalls(task.isStored()));
+        return failedCalls.computeIfAbsent(task.name(), name -> new FailedCalls());
     }
 
     /** Returns whether the application declares the exception as its answer to a bad request. */
@@ -207,9 +208,9 @@ public final class MasterTaskWatch {
         boolean nothingSucceeds = lastSuccessAt == null || now - lastSuccessAt >= PATIENCE.toNanos();
         TreeMap<String, MasterTaskProblem> problems = new TreeMap<>();
         failedCalls.forEach((task, calls) -> {
-            if (calls.areMany() && calls.isRecent(now)) {
+            if (calls.areMany() && now - calls.lastAt < REPORTED_FOR.toNanos()) {
                 boolean hangs = calls.timedOut && calls.lastAt - calls.firstAt >= PATIENCE.toNanos();
-                problems.put(task, new MasterTaskProblem(calls.how, hangs && nothingSucceeds && !calls.ofStoredTask));
+                problems.put(task, new MasterTaskProblem(calls.how, hangs && nothingSucceeds && calls.isRecent(now)));
             }
         });
         // The calls in the queue count too, because they may wait behind one hanging call of their key.

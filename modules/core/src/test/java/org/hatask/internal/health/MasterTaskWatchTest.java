@@ -84,7 +84,7 @@ class MasterTaskWatchTest {
     }
 
     @Test
-    void fiveExceptionsInARowAreReportedUntilASuccessOrAQuietMinute() {
+    void fiveExceptionsInARowAreReportedUntilASuccessOrAQuietHour() {
         runEverySecond(4, settle, FAILED);
         assertThat(problems()).isEmpty();
         runEverySecond(60, settle, FAILED);
@@ -94,7 +94,9 @@ class MasterTaskWatchTest {
         assertThat(problems()).isEmpty();
 
         runEverySecond(5, settle, FAILED);
-        runEverySecond(60, quick, SUCCEEDED);
+        runEverySecond(3599, quick, SUCCEEDED);
+        assertThat(problems()).hasSize(1);
+        runEverySecond(1, quick, SUCCEEDED);
         assertThat(problems()).isEmpty();
     }
 
@@ -175,6 +177,9 @@ class MasterTaskWatchTest {
         runEverySecond(25, quick, TIMED_OUT);
 
         assertThat(problems()).containsExactly(new MasterTaskProblem("keeps running into its timeout of 3s", true));
+
+        now += Duration.ofMinutes(1).toNanos();
+        assertThat(problems()).extracting(MasterTaskProblem::blocking).containsExactly(false);
     }
 
     @Test
@@ -193,9 +198,12 @@ class MasterTaskWatchTest {
     }
 
     @Test
-    void theTimeoutsOfAStoredTaskDoNotBlockTheMaster() {
-        runEverySecond(40, Tasks.of(Desk.class, "stored").asRun(), TIMED_OUT);
+    void theFailuresOfAStoredTaskCountAgainstTheNodeButNotInTheReport() {
+        TaskDefinition stored = Tasks.of(Desk.class, "stored").asRun();
+        runEverySecond(40, stored, TIMED_OUT);
+        runEverySecond(40, stored, FAILED);
 
-        assertThat(problems()).extracting(MasterTaskProblem::blocking).containsExactly(false);
+        assertThat(problems()).isEmpty();
+        assertThat(watch.keepsFailing(now)).isTrue();
     }
 }
