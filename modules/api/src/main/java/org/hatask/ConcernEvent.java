@@ -18,7 +18,7 @@ public interface ConcernEvent {
     /** Returns an opaque id, which is the same for the start and the end of a concern, on all nodes, and if the concern returns. */
     String id();
 
-    /** Returns whether the concern has left the status, also if its evidence has only expired. The other methods then return its last values. */
+    /** Returns whether the concern has ended, or its evidence has expired. The other methods then return its last values. */
     boolean ended();
 
     /** Returns how urgent the concern is. */
