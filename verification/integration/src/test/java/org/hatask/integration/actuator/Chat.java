@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** An HTTP server that records the texts of alerts. */
 final class Chat implements AutoCloseable {
 
-    /** While true, the next request gets no response, and resets this flag. */
+    /** While true, the next alert about the failed task gets no response, and resets this flag. Other nodes may post other alerts first. */
     final AtomicBoolean hangsOnce = new AtomicBoolean();
 
     private final List<String> messages = new CopyOnWriteArrayList<>();
@@ -23,7 +23,8 @@ final class Chat implements AutoCloseable {
                     .readTree(exchange.getRequestBody())
                     .path("text")
                     .asText();
-            if (!hangsOnce.getAndSet(false)) {
+            boolean hangs = text.contains(AlertsTest.FAILED) && hangsOnce.getAndSet(false);
+            if (!hangs) {
                 messages.add(text);
                 exchange.sendResponseHeaders(204, -1);
                 exchange.close();
