@@ -19,8 +19,12 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.integration.EngineAlone;
+import org.hatask.internal.actuator.status.FailingMasterTask;
 import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -65,7 +69,7 @@ class GroupsTest {
             return cluster.self().id() + " " + TaskContext.current().partition();
         }
 
-        @HaTask(role = Role.MASTER, group = "exports")
+        @HaTask(name = "write", role = Role.MASTER, group = "exports")
         public String write() {
             return cluster.self().id();
         }
@@ -122,6 +126,34 @@ class GroupsTest {
         await().untilAsserted(() -> assertThat(
                         List.of(ledger.load().replace(" imports/0", ""), ledger.write(), ledger.close()))
                 .doesNotHaveDuplicates());
+    }
+
+    @Test
+    void theFailuresOfAFormerMasterAreNotReportedEvenIfItLeadsAnotherGroup(HaTestCluster cluster) {
+        awaitSpread(cluster);
+        HaTestNode node = cluster.node("n1");
+        node.bean(Ledger.class).write();
+        ClusterView view = node.bean(ClusterParts.class).state().view();
+        var problems = Map.of("write", new NodeMarks.MasterTaskProblem("keeps failing", false));
+        NodeMarks failing = new NodeMarks(false, null, Map.of(), null, false, problems, List.of());
+        ClusterView allHaveFailed = new ClusterView(
+                view.self(),
+                view.members().stream().map(member -> member.withMarks(failing)).toList(),
+                null,
+                null,
+                null,
+                view.lastEpoch(),
+                view.commands(),
+                view.assignment(),
+                view.changed());
+
+        assertThat(FailingMasterTask.findAll(
+                        allHaveFailed, node.bean(Engine.class).tasks()))
+                .map(FailingMasterTask::node)
+                .containsExactly(view.assignment()
+                        .state(view.partition("exports", null))
+                        .master()
+                        .nodeId());
     }
 
     @Test

@@ -6,6 +6,7 @@ import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 
 /** The problem of a {@code MASTER} task, which belongs to the category {@code MASTER} or {@code GROUP}. */
@@ -16,17 +17,20 @@ public record FailingMasterTask(String node, String task, TaskCategory category,
         List<FailingMasterTask> found = new ArrayList<>();
         for (Node node : view.members()) {
             node.marks().masterTasks().forEach((task, problem) -> {
-                boolean hasGroup = registry.find(task)
-                        .filter(known -> !known.group().isEmpty())
-                        .isPresent();
-                if (hasGroup
-                        ? view.assignment().leaders().stream().anyMatch(leader -> leader.is(node))
-                        : view.isMaster(node)) {
+                String group = registry.find(task).map(TaskDefinition::group).orElse("");
+                boolean hasGroup = !group.isEmpty();
+                if (hasGroup ? isMasterInGroup(view, node, group) : view.isMaster(node)) {
                     found.add(new FailingMasterTask(
                             node.id(), task, hasGroup ? TaskCategory.GROUP : TaskCategory.MASTER, problem));
                 }
             });
         }
         return found;
+    }
+
+    private static boolean isMasterInGroup(ClusterView view, Node node, String group) {
+        return view.assignment().groups().getOrDefault(group, List.of()).stream()
+                .anyMatch(partition ->
+                        partition.master() != null && partition.master().is(node));
     }
 }
