@@ -67,6 +67,11 @@ public interface Journal {
     @Nullable
     Object step(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) throws Exception;
 
+    /** Returns whether a step of this attempt has returned, and the calling thread is not inside a step. */
+    default boolean isAfterStep() {
+        return false;
+    }
+
     /** Returns an action that frees the names of the steps that return from now on, so that another try can skip those steps. */
     default Runnable markSteps() {
         return () -> {};

@@ -65,6 +65,8 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
@@ -777,6 +779,32 @@ class StepsTest {
         run("excluding", refunding(inTransaction(inStatement)));
         run("observedAtMostOnce", refunding(inStatement));
         assertThat(EVENTS).containsExactly("refund 1", "refund 1", "advice saw an exception");
+    }
+
+    @Test
+    void aTransactionThatCannotBeginAfterAStepPassesTheCatchOfTheTask() {
+        DataSourceTransactionManager cutOff = new DataSourceTransactionManager(new DriverManagerDataSource() {
+            @Override
+            public Connection getConnection() throws SQLException {
+                throw FlakyDatabase.connectionFailure();
+            }
+        });
+        cutOff.setTransactionExecutionListeners(
+                ((ConfigurableTransactionManager) transactions).getTransactionExecutionListeners());
+        Runnable catchesItself = () -> assertThatThrownBy(() -> cutOff.getTransaction(null))
+                .isInstanceOf(CannotCreateTransactionException.class);
+
+        DurableTask task = run("withoutPauses", refunding(context -> {
+            catchesItself.run();
+            context.step("charge", () -> {});
+            context.step("audit", catchesItself::run);
+            new TransactionTemplate(context.attempt() == 1 ? cutOff : transactions)
+                    .executeWithoutResult(
+                            status -> context.step("ship", () -> EVENTS.add("ship " + context.attempt())));
+        }));
+
+        assertThat(task.state()).isEqualTo(TaskState.SUCCEEDED);
+        assertThat(EVENTS).containsExactly("ship 2");
     }
 
     @Test

@@ -224,6 +224,14 @@ public final class AttemptTransactions implements TransactionHook {
         }
     }
 
+    /** Treats a transaction that cannot begin after a step like an exception of the next step, which the transaction may enclose. */
+    static void afterFailedBegin(Exception failure) {
+        Journal journal = Journal.current();
+        if (journal != null && journal.isAfterStep()) {
+            Journal.throwIfRerun(failure);
+        }
+    }
+
     /** Treats the failed commit or rollback around a step like an exception of that step, whose {@link RerunError} it would replace. */
     static void afterCompletion(@Nullable Throwable failure) {
         Journal journal = failure == null ? null : Journal.current();

@@ -58,6 +58,8 @@ final class TransactionObserver implements TransactionExecutionListener {
             ownResources.removeAll(enclosing);
             TransactionScope.begin(ownResources);
             TransactionTimeout.apply(ownResources);
+        } else if (failure instanceof Exception exception) {
+            AttemptTransactions.afterFailedBegin(exception);
         }
     }
 

@@ -167,6 +167,11 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     @Override
+    public boolean isAfterStep() {
+        return steps.isAfterStep();
+    }
+
+    @Override
     public Runnable markSteps() {
         return steps.mark();
     }

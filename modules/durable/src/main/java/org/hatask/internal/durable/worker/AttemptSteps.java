@@ -64,6 +64,11 @@ final class AttemptSteps {
         return () -> usedNames.values().removeIf(number -> number > mark);
     }
 
+    /** Implements {@link Journal#isAfterStep}. */
+    boolean isAfterStep() {
+        return returns.get() > 0 && running.get() == null;
+    }
+
     /** Implements {@link Journal#step}. */
     @Nullable
     Object run(String name, Class<?> type, TaskStep<?> step, Runnable betweenSteps) throws Exception {
