@@ -33,7 +33,7 @@ final class ClusterKeyLookup {
         try {
             return find(properties.security(), endpoint);
         } catch (MissingSecretException e) {
-            if (listens) {
+            if (listens || properties.link().port() != null) {
                 throw e.orWithoutLinks();
             }
             return ClusterKeys.NONE;

@@ -35,6 +35,7 @@ import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.EngineSettings;
+import org.hatask.internal.node.LinkClosing;
 import org.hatask.internal.node.NodeLifecycle;
 import org.hatask.internal.node.ShutdownDeadline;
 import org.hatask.internal.node.WorkerKeepAlive;
@@ -231,7 +232,7 @@ public class HaAutoConfiguration {
                 new ExecutorSettings(
                         properties.executor().threads(), properties.executor().queueCapacity(), virtualThreads),
                 properties.failureDetection().settings(),
-                properties.link().enabled(),
+                properties.link(),
                 properties.link().settings(),
                 properties.link().ssl().bundle(),
                 usesDatabase(properties) && properties.security().keyBytes() == null,
@@ -255,6 +256,11 @@ public class HaAutoConfiguration {
                 properties.durable().onFailure());
         BreakerConfigWarning.logIfPropertiesAreReplaced(context);
         return new Engine(cluster, access.keys(), access.network(), registrar, components, testSupport(beans), context);
+    }
+
+    @Bean
+    LinkClosing haLinkClosing(Engine engine) {
+        return new LinkClosing(engine.transport());
     }
 
     @Bean

@@ -1,5 +1,6 @@
 package org.hatask.internal.autoconfigure;
 
+import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.link.LinkSettings;
 import org.hatask.internal.node.EngineSettings;
+import org.hatask.internal.node.LinkPort;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.zookeeper.EnsembleSettings;
@@ -266,9 +268,9 @@ public record HaProperties(
      *     and the port
      * @param host host name or address at which other nodes reach this node. Defaults to server.address if set, to the
      *     loopback address if all nodes are on this machine, and otherwise to the first non-loopback address
-     * @param port port at which other nodes reach this node, if a container or a proxy maps the web server's port.
+     * @param port port in this node's web address and default id, if a container or a proxy maps the web server's port.
      *     Defaults to the port of the web server
-     * @param scheme http or https: how other nodes connect to this node, if a proxy in front of the node terminates
+     * @param scheme http or https: the scheme of this node's web address, if a proxy in front of the node terminates
      *     TLS. Defaults to the scheme of the web server
      * @param masterEligible whether this node may become master
      * @param acceptsTasks whether this node executes tasks. If false, the node executes only tasks with the role ALL
@@ -759,23 +761,39 @@ public record HaProperties(
      *
      * @param enabled whether this node opens and accepts links. Without links, the node takes part in the election and
      *     executes schedules and durable tasks, but its direct calls run only on this node
+     * @param address local address on which this node listens for links. Defaults to server.address if set, to the
+     *     loopback address if all nodes are on this machine, and otherwise to all addresses
+     * @param port port on which this node listens for links, or 0 for any free port. Defaults to the first free port
+     *     from 7820 on. A node without a web server listens only if this property is set
+     * @param announcedPort port at which other nodes reach the link port, if a container maps that port. The node then
+     *     does not search for a free port. Defaults to the port on which the node listens
      * @param heartbeatInterval time between two heartbeats. After three missed heartbeats, the other node is
      *     considered unreachable
      * @param connectTimeout timeout for connecting and authenticating with the cluster key
      * @param maxMessageSize maximum size of a message, which limits arguments and results
-     * @param useProxy whether outgoing links use the JVM's HTTP proxy, such as http.proxyHost. By default they connect
+     * @param ssl TLS settings of links use the JVM's HTTP proxy, such as http.proxyHost. By default they connect
      *     directly
-     * @param ssl TLS settings of outgoing links
+     * @param ssl TLS settings of links
      */
     public record LinkProperties(
             @DefaultValue("true") boolean enabled,
+            @Nullable InetAddress address,
+            @Nullable Integer port,
+            @Nullable Integer announcedPort,
             @DefaultValue("1s") Duration heartbeatInterval,
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("16MB") DataSize maxMessageSize,
-            @DefaultValue("false") boolean useProxy,
-            @DefaultValue LinkSsl ssl) {
+
+            @DefaultValue LinkSsl ssl)
+            implements LinkPort.PortSettings {
 
         public LinkProperties {
+            require(port == null || (port >= 0 && port <= 65535), "ha.link.port", port, "between 0 and 65535");
+            require(
+                    announcedPort == null || (announcedPort >= 1 && announcedPort <= 65535),
+                    "ha.link.announced-port",
+                    announcedPort,
+                    "between 1 and 65535");
             require(isPositive(heartbeatInterval), "ha.link.heartbeat-interval", heartbeatInterval, "more than zero");
             require(isPositive(connectTimeout), "ha.link.connect-timeout", connectTimeout, "more than zero");
             require(
@@ -798,16 +816,15 @@ public record HaProperties(
                     defaults.departedIdle(),
                     defaults.maxHandshakes(),
                     defaults.maxServed(),
-                    defaults.flushTimeout(),
-                    useProxy);
+                    defaults.flushTimeout());
         }
     }
 
     /**
      * TLS properties of outgoing links.
      *
-     * @param bundle name of the SSL bundle that verifies the certificates of other nodes and provides the client
-     *     certificate. If set, links require TLS. Defaults to the settings in server.ssl
+     * @param bundle name of the SSL bundle with this node's key and the trusted certificates. If set, links require
+     *     mutual TLS. By default, only the cluster key authenticates and encrypts links
      */
     public record LinkSsl(@Nullable String bundle) {}
 

@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.util.List;
 import org.hatask.internal.console.ConsolePage;
 import org.hatask.internal.jdbc.Schema;
+import org.hatask.internal.link.tcp.TcpWire;
 import org.hatask.internal.value.BatchStatusValue;
 import org.hatask.internal.value.ChildValue;
 import org.hatask.internal.value.DurableTaskValue;
@@ -14,10 +15,11 @@ import org.hatask.internal.value.ScheduleValue;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
 
-/** Includes the SQL scripts the console and the values of the API in a native image. */
+/** Includes the SQL scripts, the console, the handler of links and the values of the API in a native image. */
 final class ResourceHints implements RuntimeHintsRegistrar {
 
     @Override
@@ -26,6 +28,8 @@ final class ResourceHints implements RuntimeHintsRegistrar {
                 .registerPattern(Schema.FOLDER + "/*/*.sql")
                 .registerPattern(ConsolePage.TEMPLATE)
                 .registerPattern(ConsolePage.LOCATION + "*");
+        // Netty looks up the methods of a handler. Its jars have the hints for its own classes.
+        hints.reflection().registerType(TcpWire.class, MemberCategory.INVOKE_PUBLIC_METHODS);
         // Spring finds only the interfaces in the signatures of controllers and tasks.
         BindingReflectionHintsRegistrar binding = new BindingReflectionHintsRegistrar();
         for (Class<?> type : List.of(

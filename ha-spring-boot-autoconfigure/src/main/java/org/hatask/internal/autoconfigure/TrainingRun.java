@@ -39,17 +39,20 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
         }
         log.info("This is a training run (spring.context.exit=onRefresh): HA Task uses no store and no cluster key");
         // The application's values of these properties often refer to variables that exist only in the deployment.
-        Map<String, Object> properties = Map.of(
-                "ha.task-store.type", "none",
-                "ha.security.key", LocalKeyFile.newKey(),
-                "ha.security.accepted-keys", "",
-                "ha.zookeeper.auth", NAME + ":" + NAME,
-                "ha.zookeeper.embedded.ensemble", "",
-                "ha.node.id", NAME,
-                "ha.node.host", "127.0.0.1",
-                "ha.node.port", "",
-                "ha.task-store.encrypt", "false",
-                "ha.task-store.accept-unencrypted", "false");
+        Map<String, Object> properties = Map.ofEntries(
+                Map.entry("ha.task-store.type", "none"),
+                Map.entry("ha.security.key", LocalKeyFile.newKey()),
+                Map.entry("ha.security.accepted-keys", ""),
+                Map.entry("ha.zookeeper.auth", NAME + ":" + NAME),
+                Map.entry("ha.zookeeper.embedded.ensemble", ""),
+                Map.entry("ha.node.id", NAME),
+                Map.entry("ha.node.host", "127.0.0.1"),
+                Map.entry("ha.node.port", ""),
+                Map.entry("ha.link.address", "127.0.0.1"),
+                Map.entry("ha.link.port", ""),
+                Map.entry("ha.link.announced-port", ""),
+                Map.entry("ha.task-store.encrypt", "false"),
+                Map.entry("ha.task-store.accept-unencrypted", "false"));
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("ha-training-run", properties));
         // Unlike ha.enabled=false, this keeps a cold standby from creating its components.
         context.getBeanFactory().registerSingleton("haMemoryServer", new MemoryServer());

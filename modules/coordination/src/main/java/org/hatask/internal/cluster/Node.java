@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param id the name of the node, which may survive a restart
  * @param incarnation a random value that identifies one run of the process
- * @param uri the address of the node's application, without the path of the link; only the host if the node has no web server
+ * @param uri the address of the node's web application; only the host if the node has no web server
  * @param state whether the node is up, stopping or drained
  * @param masterEligible whether the node may become master
  * @param acceptsTasks false if the node only dispatches calls
@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  *     has a task
  * @param version the version of the application, or null; decides which node's schedule settings apply
  * @param links the directions in which the node uses links
+ * @param linkUri the address of the node's link port, with the scheme {@code tcp} or {@code tls}; null if the node has no such port
  * @param labels the labels from {@code ha.node.labels}
  * @param missingLabels the labels that the node lacks for its tasks and groups
  * @param limits the limits that the node declares for its stored tasks
@@ -50,6 +51,7 @@ public record Node(
         @Nullable Map<String, Integer> tasks,
         @Nullable String version,
         NodeLinks links,
+        @Nullable URI linkUri,
         Set<String> labels,
         MissingLabels missingLabels,
         List<TaskLimit> limits,
@@ -94,6 +96,7 @@ public record Node(
                 null,
                 null,
                 NodeLinks.BOTH,
+                null,
                 Set.of(),
                 MissingLabels.NONE,
                 List.of(),
@@ -111,6 +114,11 @@ public record Node(
     /** Returns whether other nodes can open a link to this node. */
     public boolean acceptsLinks() {
         return links == NodeLinks.BOTH;
+    }
+
+    /** Returns the address that other nodes dial. Nodes that are linked in memory have no link port, and use {@link #uri}. */
+    public URI linkAddress() {
+        return linkUri != null ? linkUri : uri;
     }
 
     /** Returns whether this node may open a link to the target. */
@@ -189,7 +197,15 @@ public record Node(
         return copy(state, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, newMarks);
     }
 
+    public Node withLinkUri(@Nullable URI newLinkUri) {
+        return copy(newLinkUri, schedulingOff);
+    }
+
     public Node withSchedulingOff(boolean off) {
+        return copy(linkUri, off);
+    }
+
+    private Node copy(@Nullable URI newLinkUri, boolean newSchedulingOff) {
         return new Node(
                 id,
                 incarnation,
@@ -203,12 +219,13 @@ public record Node(
                 tasks,
                 version,
                 links,
+                newLinkUri,
                 labels,
                 missingLabels,
                 limits,
                 components,
                 hasTaskStore,
-                off,
+                newSchedulingOff,
                 marks);
     }
 
@@ -236,6 +253,7 @@ public record Node(
                 newTasks,
                 newVersion,
                 newLinks,
+                linkUri,
                 newLabels,
                 newMissingLabels,
                 newLimits,

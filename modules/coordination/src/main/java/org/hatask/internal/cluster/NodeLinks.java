@@ -7,8 +7,8 @@ package org.hatask.internal.cluster;
 public enum NodeLinks {
     /** The node opens links and accepts links. */
     BOTH,
-    /** The node opens links, but has no web server that accepts links. */
+    /** The node opens links, but has no link port: it has no web server, and {@code ha.link.port} is not set. */
     OUTGOING,
-    /** The node uses no links: {@code ha.link.enabled} is false, or the node has neither a web server nor a key. */
+    /** The node uses no links: {@code ha.link.enabled} is false, or the node has neither a link port nor a key. */
     NONE
 }

@@ -57,7 +57,7 @@ public final class MissingLinks {
                 self.links() == NodeLinks.NONE,
                 describe(self, uncallable),
                 blocked.stream().allMatch(task -> task.role() == Role.ALL)
-                        ? "Give every node a web server, ha.link.enabled=true and ha.security.key, or exclude the nodes without links with @HaTask(requires)"
+                        ? "Give every node a web server or ha.link.port, ha.link.enabled=true and ha.security.key, or exclude the nodes without links with @HaTask(requires)"
                         : remedy(self, blocked.stream().allMatch(task -> isPartitioned(view, task.group()))));
     }
 
@@ -131,7 +131,7 @@ public final class MissingLinks {
         }
         return targets.stream().map(Node::id).collect(Collectors.joining(", "))
                 + (targets.size() == 1 ? " accepts" : " accept")
-                + " no links (ha.link.enabled=false, or no suitable web server)";
+                + " no links (ha.link.enabled=false, or neither a web server nor ha.link.port)";
     }
 
     /** Returns the remedy for calls that fail for lack of links, as a sentence without the period. */
@@ -142,7 +142,7 @@ public final class MissingLinks {
                         : "Declare the task with delivery = DURABLE, which needs no links, or ")
                 + (self.links() == NodeLinks.NONE
                         ? "set ha.link.enabled=true and ha.security.key on all nodes"
-                        : "give a node of that role a web server and ha.link.enabled=true");
+                        : "give a node of that role a web server or ha.link.port, and ha.link.enabled=true");
     }
 
     /** Returns whether the group has several partitions. The empty group stands for the cluster. */

@@ -100,8 +100,9 @@ public final class MembershipMonitor {
         ClusterView view = cluster.view();
         Node self = view.self();
         List<String> others = view.members().stream()
-                .filter(node ->
-                        self.acceptsLinks() && node.acceptsLinks() && node.uri().equals(self.uri()))
+                .filter(node -> self.acceptsLinks()
+                        && node.acceptsLinks()
+                        && node.linkAddress().equals(self.linkAddress()))
                 .filter(node -> node.state() != NodeState.DRAINING && !node.id().equals(self.id()))
                 .map(Node::id)
                 .toList();
@@ -110,10 +111,10 @@ public final class MembershipMonitor {
             store.problems().clear(ADDRESS_PROBLEM);
             return;
         }
-        String text =
-                "Node " + self.id() + " announces the same address " + self.uri() + " as " + String.join(", ", others)
-                        + ", so these nodes cannot call each other; set ha.node.host and ha.node.port on each node to an address"
-                        + " that leads only to that node";
+        String text = "Node " + self.id() + " announces the same address " + self.linkAddress() + " as "
+                + String.join(", ", others)
+                + ", so these nodes cannot call each other; set ha.node.host and ha.link.announced-port on each node to an address"
+                + " that leads only to that node";
         if (store.problems().show(ADDRESS_PROBLEM, text)) {
             log.warn("[{}] {}", store.cluster(), text);
         }

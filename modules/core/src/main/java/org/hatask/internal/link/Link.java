@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
@@ -20,7 +19,6 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.link.noise.CipherState;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.FragmentedFrame;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
@@ -34,9 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An authenticated WebSocket connection to another node, the <em>peer</em>, which carries task calls in both
- * directions. The link is <em>dialled</em> if this node opened it, and <em>accepted</em> if the peer did. An accepted
- * link arrives through the application's web server. Each message on the connection contains one or more
+ * An authenticated connection to another node, the <em>peer</em>, which carries task calls in both
+ * directions. The link is <em>dialled</em> if this node opened it, and <em>accepted</em> if the peer did. Each message on the connection contains one or more
  * {@link Frame}s. A <em>pending</em> call is a call of this node that awaits its response, and an <em>incoming</em>
  * call is a call of the peer that this node has not answered yet.
  *
@@ -50,14 +47,6 @@ import org.slf4j.LoggerFactory;
 final class Link {
 
     private static final Logger log = LoggerFactory.getLogger(Link.class);
-
-    /**
-     * Multiplies the heartbeat timeout of an accepted link. Such a link is read by the threads that also serve the
-     * application's HTTP requests, so missing heartbeats may only mean that all of those threads are busy. The timeout
-     * is still finite: on two nodes, all of those threads could be waiting for responses that no thread is free to
-     * read.
-     */
-    private static final int ACCEPTED_TIMEOUT_FACTOR = 4;
 
     /** The retry delay for a call that exceeds the memory budget. Resending a large call is expensive for both nodes. */
     private static final int BUSY_RETRY_AFTER_MILLIS = 100;
@@ -108,7 +97,7 @@ final class Link {
          * Reports that the link is closed. Called before the pending calls of the link are completed.
          *
          * @param timedOut true only if a dialled link has reached its heartbeat timeout, which shows that the peer is
-         *     unreachable. The timeout of an accepted link may be caused by this node
+         *     unreachable
          */
         void onClosed(Link link, boolean timedOut);
 
@@ -136,7 +125,6 @@ final class Link {
             boolean dialled,
             Wire wire,
             LinkMemoryBudget.PeerAccount memory,
-            Executor writer,
             LinkContext context,
             LongSupplier nanoTime) {
         this.peer = agreement.peer();
@@ -147,9 +135,9 @@ final class Link {
         this.context = context;
         this.settings = context.settings();
         this.nanoTime = nanoTime;
-        this.outbox = new Outbox(wire, agreement.send(), memory, writer, problem -> {
+        this.outbox = new Outbox(wire, agreement.send(), memory, problem -> {
             log.debug("Failed to send to node {}; closing the link: {}", peer.nodeId(), problem.toString());
-            close(CloseCode.GOING_AWAY, "the connection to " + peer.nodeId() + " broke");
+            close("the connection to " + peer.nodeId() + " broke");
         });
         this.createdNanos = nanoTime.getAsLong();
         this.lastReceivedNanos = createdNanos;
@@ -193,9 +181,8 @@ final class Link {
         lastUsedNanos = nanoTime.getAsLong();
         pendingCalls.put(id, call);
         boolean isLarge = Outbox.isLarge(frame);
-        // The caller's thread may write the call only to a dialled link. A caller can be interrupted at any time, and a
-        // servlet container breaks an accepted connection if the writing thread is interrupted.
-        Outbox.OfferResult offer = outbox.offer(frame, call, settings.sendQueueSize(), dialled);
+        Outbox.OfferResult offer =
+                outbox.offer(frame, call, settings.sendQueueSize(), /* directly= */ pendingCalls.size() == 1);
         if (offer != Outbox.OfferResult.ACCEPTED) {
             if (pendingCalls.remove(id) != null) {
                 call.completeNotSent(
@@ -309,7 +296,7 @@ final class Link {
                         + ". A new link is opened when needed. If this repeats, compare the HA Task versions and ha.link settings of both nodes",
                 peer.nodeId(),
                 e.getMessage());
-        close(CloseCode.PROTOCOL_ERROR, "the link to " + peer.nodeId() + " was closed: protocol error");
+        close("the link to " + peer.nodeId() + " was closed: protocol error");
     }
 
     private void handle(Frame frame) throws MalformedFrameException {
@@ -488,7 +475,7 @@ final class Link {
         try {
             incomingCalls.remove(id);
             lastUsedNanos = nanoTime.getAsLong();
-            if (send(frame, /* directly= */ true) == Outbox.OfferResult.CLOSED) {
+            if (send(frame, /* directly= */ incomingCalls.isEmpty()) == Outbox.OfferResult.CLOSED) {
                 log.debug("Could not send a response to node {}, because the link is closed", peer.nodeId());
             }
         } finally {
@@ -528,8 +515,7 @@ final class Link {
      * Queues a response or a control frame. These frames cannot be retried, so they have a higher queue limit than
      * calls. If even that limit is exceeded, the peer has stopped reading, and the link is closed.
      *
-     * @param directly whether the current thread may write to the socket; the outbox ignores this if the thread is
-     *     already interrupted
+     * @param directly see {@link Outbox#offer}
      */
     private Outbox.OfferResult send(byte[] frame, boolean directly) {
         Outbox.OfferResult offer = outbox.offer(frame, null, nonCallQueueLimit(), directly);
@@ -538,7 +524,7 @@ final class Link {
                     "Closing the link to {}: the send queue is full, because the peer does not read its responses"
                             + ". A new link is opened when needed. Check whether that node is overloaded or paused",
                     peer.nodeId());
-            close(CloseCode.GOING_AWAY, "the link to " + peer.nodeId() + " is congested");
+            close("the link to " + peer.nodeId() + " is congested");
         }
         return offer;
     }
@@ -593,29 +579,25 @@ final class Link {
 
     /** Closes the link if no data has arrived within the heartbeat timeout. */
     void closeIfTimedOut(long now) {
-        Duration limit = dialled
-                ? settings.heartbeatTimeout()
-                : settings.heartbeatTimeout().multipliedBy(ACCEPTED_TIMEOUT_FACTOR);
-        // Only the timeout of a dialled link counts against the peer; see ACCEPTED_TIMEOUT_FACTOR.
+        Duration limit = settings.heartbeatTimeout();
         if (now - lastReceivedNanos > limit.toNanos() && markClosed(/* timedOut= */ dialled)) {
             log.info(
                     "No heartbeat from node {} for {}; closing the link. A new link is opened when the node responds again",
                     peer.nodeId(),
                     Durations.format(limit));
-            releaseResources(
-                    CloseCode.GOING_AWAY, "no heartbeat from " + peer.nodeId() + " for " + Durations.format(limit));
+            releaseResources("no heartbeat from " + peer.nodeId() + " for " + Durations.format(limit));
         }
     }
 
     /**
-     * Applies a shorter timeout after another link to the same peer has timed out. The peer is then the likely cause,
-     * not busy request threads on this node. The limit is one interval below the normal timeout, because the last
+     * Applies a shorter timeout after another link to the same peer has timed out. The limit is
+     * one interval below the normal timeout, because the last
      * heartbeats on the two links may have arrived up to one interval apart.
      */
     void closeIfAlsoTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());
         if (now - lastReceivedNanos > limit.toNanos()) {
-            close(CloseCode.GOING_AWAY, "no heartbeat from " + peer.nodeId());
+            close("no heartbeat from " + peer.nodeId());
         }
     }
 
@@ -634,9 +616,9 @@ final class Link {
         return outbox.flushed();
     }
 
-    void close(CloseCode code, String reason) {
+    void close(String reason) {
         if (markClosed(false)) {
-            releaseResources(code, reason);
+            releaseResources(reason);
         }
     }
 
@@ -650,7 +632,7 @@ final class Link {
     }
 
     @SuppressWarnings("ModifyCollectionInEnhancedForLoop") // The map is concurrent.
-    private void releaseResources(CloseCode code, String reason) {
+    private void releaseResources(String reason) {
         outbox.close();
         releaseIncomingFrame();
         for (Long id : pendingCalls.keySet()) {
@@ -663,7 +645,7 @@ final class Link {
             }
         }
         // Close the socket last, so that the waiting callers continue sooner.
-        wire.close(code);
+        wire.close();
     }
 
     LinkInfo info() {

@@ -1,107 +1,102 @@
 package org.hatask.internal.link;
 
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Handshake;
-import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts the links (authenticated connections) that other nodes open. The web server's filter passes each WebSocket
- * upgrade request here, with its <em>greeting</em>, the first message of the {@link Handshake}. A connection that does
- * not authenticate uses a few kilobytes of memory, and is closed after the connect timeout.
+ * Accepts the links (authenticated connections) that other nodes open. The client must first send a <em>greeting</em>,
+ * the first message of the {@link Handshake}. A connection that does not authenticate uses a few kilobytes of memory, and
+ * is closed after the connect timeout. At the limit of such connections, a new one replaces the oldest one without a
+ * valid greeting, so that silent clients cannot keep the nodes out.
  *
- * <p>Thread-safe. The web server's threads start and complete handshakes, and the link timer expires them. This class
- * owns the {@code ha-link-close} threads, because closing a session blocks in servlet containers.
+ * <p>Thread-safe. The link timer expires the handshakes. The monitor of this object guards the handshakes and the seen
+ * greetings.
  */
 public final class LinkAcceptor {
 
     private static final Logger log = LoggerFactory.getLogger(LinkAcceptor.class);
 
+    /** The number of greetings kept for replay detection. Nodes dial rarely, so this covers a long time. */
+    private static final int MAX_SEEN_GREETINGS = 4096;
+
     private final Handshake.LocalIdentity identity;
     private final long timeoutNanos;
     private final LinkRegistry registry;
-    private final HandshakeAdmission admission;
-    private final Set<AcceptedEndpoint> handshakes = ConcurrentHashMap.newKeySet();
-    private final ExecutorService closers = EngineThreads.newElasticPool(4, "ha-link-close-");
+    private final int maxHandshakes;
+
+    /** The unfinished handshakes, oldest first. */
+    private final Set<AcceptedEndpoint> handshakes = new LinkedHashSet<>();
+
+    private final Set<ByteBuffer> seenGreetings = new LinkedHashSet<>();
     private final LogThrottle<String> addressThrottle = new LogThrottle<>(Duration.ofSeconds(1));
     private final LogThrottle<String> reasonThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     /** The senders of recent greetings with a wrong key. A node repeats such a dial at least every five seconds. */
     private final LogThrottle<Handshake.PeerId> wrongKeys = new LogThrottle<>(Duration.ofSeconds(20));
 
-    private volatile boolean stopped;
-
     LinkAcceptor(Handshake.LocalIdentity identity, LinkSettings settings, LinkRegistry registry) {
         this.identity = identity;
         this.timeoutNanos = settings.connectTimeout().toNanos();
         this.registry = registry;
-        this.admission = new HandshakeAdmission(settings.maxHandshakes());
+        this.maxHandshakes = settings.maxHandshakes();
     }
 
     /** Returns the address at which this node accepts links. */
     URI uri() {
-        return LinkDialler.linkUri(identity.self().get().uri());
+        return identity.self().get().linkAddress();
     }
 
-    public ExecutorService closers() {
-        return closers;
-    }
-
-    int pendingHandshakes() {
+    synchronized int pendingHandshakes() {
         return handshakes.size();
     }
 
-    /**
-     * Checks an upgrade request and returns the endpoint for its connection.
-     *
-     * @param greeting the value of {@link Handshake#HEADER}
-     */
-    public AcceptedEndpoint accept(ClientAddress client, @Nullable String greeting) throws UpgradeRefusedException {
-        if (stopped) {
-            throw UpgradeRefusedException.stopping();
-        }
-        Handshake.Acceptor handshake;
-        try {
-            handshake = identity.accept(greeting);
-        } catch (Handshake.OtherTargetException e) {
-            if (mayLog(client, String.valueOf(e.getMessage()))) {
-                log.info(
-                        "A client at {} looked for another node, or for an earlier run of this node, at this address."
-                                + " This is normal for some seconds after a restart",
-                        client.text());
-            }
-            throw UpgradeRefusedException.unauthenticated();
-        } catch (Handshake.FailedException e) {
-            if (e instanceof Handshake.WrongKeyException wrongKey) {
-                wrongKeys.record(wrongKey.sender(), "", System.nanoTime());
-            }
-            warn(client, String.valueOf(e.getMessage()));
-            throw UpgradeRefusedException.unauthenticated();
-        }
-        switch (admission.admit(handshake.id())) {
-            case REPLAYED -> {
-                warn(client, "the peer replayed the greeting of another node");
-                throw UpgradeRefusedException.unauthenticated();
-            }
-            case FULL -> throw UpgradeRefusedException.tooManyHandshakes();
-            case ADMITTED -> {}
-        }
-        AcceptedEndpoint endpoint = new AcceptedEndpoint(handshake, client);
-        handshakes.add(endpoint);
-        // Check again, because stop() may have run in the meantime, and the shutdown would then miss this handshake.
-        if (stopped) {
-            endpoint.release();
-            throw UpgradeRefusedException.stopping();
+    private synchronized List<AcceptedEndpoint> handshakes() {
+        return List.copyOf(handshakes);
+    }
+
+    /** Returns the endpoint for a new connection. */
+    public LinkEndpoint accept(InetAddress client) {
+        AcceptedEndpoint endpoint = new AcceptedEndpoint(ClientAddress.of(client));
+        AcceptedEndpoint replaced = add(endpoint);
+        if (replaced != null) {
+            replaced.drop("too many connections have not authenticated");
         }
         return endpoint;
+    }
+
+    /** Returns the handshake that exceeds the limit, or null. If all others have a valid greeting, that is the added one. */
+    private synchronized @Nullable AcceptedEndpoint add(AcceptedEndpoint endpoint) {
+        AcceptedEndpoint replaced = handshakes.size() < maxHandshakes
+                ? null
+                : handshakes.stream()
+                        .filter(other -> other.handshake == null)
+                        .findFirst()
+                        .orElse(endpoint);
+        handshakes.add(endpoint);
+        handshakes.remove(replaced);
+        return replaced;
+    }
+
+    private synchronized void remove(AcceptedEndpoint endpoint) {
+        handshakes.remove(endpoint);
+    }
+
+    private synchronized void requireNew(ByteBuffer greetingId) throws Handshake.FailedException {
+        if (!seenGreetings.add(greetingId)) {
+            throw new Handshake.FailedException("the peer replayed the greeting of another node");
+        }
+        if (seenGreetings.size() > MAX_SEEN_GREETINGS) {
+            seenGreetings.remove(seenGreetings.iterator().next());
+        }
     }
 
     /** Returns whether a recent greeting in the name of this node was refused because of its key. */
@@ -115,75 +110,92 @@ public final class LinkAcceptor {
         return addressThrottle.allows(client.group(), "", now) && reasonThrottle.allows(client.group(), reason, now);
     }
 
-    private void warn(ClientAddress client, String reason) {
-        if (mayLog(client, reason)) {
+    private void logRefusal(ClientAddress client, Handshake.FailedException failure) {
+        if (!mayLog(client, String.valueOf(failure.getMessage()))) {
+            return;
+        }
+        if (failure instanceof Handshake.OtherTargetException) {
+            log.info(
+                    "A client at {} looked for another node, or for an earlier run of this node, at this address."
+                            + " This is normal for some seconds after a restart",
+                    client.text());
+        } else {
             log.warn(
                     "Refused a link from {}: {}. If the client is a node of this cluster, it tries again, and its calls may fail until then",
                     client.text(),
-                    reason);
+                    failure.getMessage());
         }
     }
 
     /** Closes the connections whose handshake has timed out. */
     void expireHandshakes(long now) {
-        for (AcceptedEndpoint endpoint : handshakes) {
+        for (AcceptedEndpoint endpoint : handshakes()) {
             if (now - endpoint.deadlineNanos > 0) {
-                endpoint.onHandshakeInterrupted("the peer did not complete the handshake in time");
-                endpoint.abandon(CloseCode.VIOLATED_POLICY);
+                endpoint.drop("the peer did not complete the handshake in time");
             }
         }
     }
 
-    /** Refuses all further requests. */
-    void stop() {
-        stopped = true;
-    }
-
     void abandonHandshakes() {
-        handshakes.forEach(endpoint -> endpoint.abandon(CloseCode.GOING_AWAY));
+        handshakes().forEach(endpoint -> endpoint.drop(LinkRegistry.STOPPING));
     }
 
     /** The accepting side of a connection. */
-    public final class AcceptedEndpoint extends LinkEndpoint {
+    private final class AcceptedEndpoint extends LinkEndpoint {
 
-        private final Handshake.Acceptor handshake;
         private final ClientAddress client;
         private final long deadlineNanos = System.nanoTime() + timeoutNanos;
 
-        private AcceptedEndpoint(Handshake.Acceptor handshake, ClientAddress client) {
-            this.handshake = handshake;
+        /** Null until a valid greeting has arrived. */
+        private volatile Handshake.@Nullable Acceptor handshake;
+
+        AcceptedEndpoint(ClientAddress client) {
             this.client = client;
         }
 
         @Override
-        void startHandshake(Wire wire) throws Handshake.FailedException {
-            wire.send(ByteBuffer.wrap(handshake.createAnswer()), problem -> {});
+        int maxHandshakeMessage() {
+            return handshake == null ? Handshake.MAX_GREETING : Handshake.MAX_MESSAGE;
         }
 
         @Override
-        Link completeHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
-            Link link = registry.establish(handshake.verifyConfirmation(message), false, wire);
-            release();
+        @Nullable
+        Link continueHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+            Handshake.Acceptor greeted = handshake;
+            if (greeted == null) {
+                greeted = identity.accept(message);
+                requireNew(greeted.id());
+                handshake = greeted;
+                wire.send(ByteBuffer.wrap(greeted.createAnswer()), problem -> {});
+                return null;
+            }
+            Link link = registry.establish(greeted.verifyConfirmation(message), false, wire);
+            remove(this);
             return link;
         }
 
         @Override
-        void onHandshakeFailed(String reason) {
-            release();
-            warn(client, reason);
+        void onHandshakeFailed(Wire wire, Handshake.FailedException failure) {
+            remove(this);
+            if (failure instanceof Handshake.WrongKeyException wrongKey) {
+                wrongKeys.record(wrongKey.sender(), "", System.nanoTime());
+            }
+            logRefusal(client, failure);
+            if (handshake == null) {
+                wire.send(Handshake.refusal(), problem -> {});
+            }
         }
 
         @Override
-        void onHandshakeInterrupted(String reason) {
-            release();
-            log.debug("The handshake with {} has ended without a link: {}", client.text(), reason);
+        void onHandshakeInterrupted(Throwable cause) {
+            // The message of a TLS error may contain the client's input.
+            drop(cause.getClass().getSimpleName());
         }
 
-        /** Frees the handshake slot. Idempotent. A server calls this method if the upgrade fails. */
-        public void release() {
-            if (handshakes.remove(this)) {
-                admission.release();
-            }
+        void drop(String reason) {
+            remove(this);
+            log.debug("The handshake with {} has ended without a link: {}", client.text(), reason);
+            abandon();
         }
     }
 }

@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-import java.net.URI;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collection;
@@ -8,21 +8,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.LinkTransport.PeerWatcher;
 import org.hatask.internal.link.PeerLinks.DialFailure;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.hatask.internal.supervision.EngineThreads;
-import org.hatask.internal.supervision.GuardedScheduler;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -48,7 +44,6 @@ final class LinkDialler {
             Map<PeerId, Node> targets, @Nullable PeerWatcher watcher) {}
 
     private final Handshake.LocalIdentity identity;
-    private final Supplier<ClientTls> tls;
     private final Connector connector;
     private final long timeoutMillis;
     private final LinkRegistry registry;
@@ -60,13 +55,11 @@ final class LinkDialler {
 
     LinkDialler(
             Handshake.LocalIdentity identity,
-            Supplier<ClientTls> tls,
             Connector connector,
             Duration timeout,
             LinkRegistry registry,
             ScheduledExecutorService timer) {
         this.identity = identity;
-        this.tls = tls;
         this.connector = connector;
         this.timeoutMillis = timeout.toMillis();
         this.registry = registry;
@@ -75,15 +68,6 @@ final class LinkDialler {
 
     ExecutorService threads() {
         return threads;
-    }
-
-    /** Returns the WebSocket address at which the node with this HTTP address accepts links. */
-    static URI linkUri(URI node) {
-        if (!"http".equals(node.getScheme()) && !"https".equals(node.getScheme())) {
-            throw new IllegalArgumentException("the address of a node must start with http: or https:");
-        }
-        // http becomes ws, and https becomes wss.
-        return URI.create(node.toString().replaceFirst("^http", "ws").replaceFirst("/$", "") + Handshake.PATH);
     }
 
     /** Returns whether this node opens links and the target accepts links. */
@@ -108,16 +92,11 @@ final class LinkDialler {
      */
     void dial(Node target, PeerLinks peer) {
         Dial dial = new Dial(target, peer);
-        FutureTask<?> connecting = new FutureTask<>(dial::connect, null);
-        Runnable timeout = () -> {
-            dial.fail(
-                    "no response within " + Durations.format(Duration.ofMillis(timeoutMillis)), DialCause.NO_RESPONSE);
-            // A server that sends its response slowly could otherwise hold the thread indefinitely.
-            connecting.cancel(true);
-        };
+        Runnable timeout = () -> dial.fail(
+                "no response within " + Durations.format(Duration.ofMillis(timeoutMillis)), DialCause.NO_RESPONSE);
         try {
             timer.schedule(timeout, timeoutMillis, TimeUnit.MILLISECONDS);
-            threads.execute(connecting);
+            threads.execute(dial::connect);
         } catch (RejectedExecutionException e) {
             dial.fail(LinkRegistry.STOPPING, DialCause.OTHER);
         }
@@ -170,11 +149,8 @@ final class LinkDialler {
         private final PeerLinks peer;
         private final AtomicBoolean finished = new AtomicBoolean();
 
-        /** Created on the dial thread, because generating a key pair would delay the caller. */
-        private volatile Handshake.@Nullable Dialler handshake;
-
-        /** The proxy that this dial uses, or null. */
-        private volatile @Nullable String proxy;
+        /** Owned by the thread of the wire. Created only for an open connection, so that a refusal is reported sooner. */
+        private Handshake.@Nullable Dialler handshake;
 
         Dial(Node target, PeerLinks peer) {
             this.target = target;
@@ -183,33 +159,27 @@ final class LinkDialler {
 
         void connect() {
             try {
-                URI uri = linkUri(target.uri());
-                proxy = connector.proxyFor(uri);
-                if (peer.wasConnected()) {
-                    // The peer may have died. Callers are waiting, and a plain socket detects that fastest.
-                    connector.probe(uri);
+                if (!finished.get()) {
+                    connector.connect(target.linkAddress(), this);
                 }
-                ClientTls clientTls = tls.get();
-                if (clientTls.required() && !"https".equals(target.uri().getScheme())) {
-                    String reason =
-                            "the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS; configure "
-                                    + "server.ssl on the peer";
-                    fail(new DialError(reason, DialCause.TLS, DialFailure.OTHER, false));
-                } else if (!finished.get()) {
-                    Handshake.Dialler started = identity.dial(target);
-                    handshake = started;
-                    connector.connect(uri, clientTls, started.greeting(), this);
-                }
-            } catch (Exception e) {
-                fail(DialError.of(e, target));
-            } catch (Error e) {
-                // The FutureTask would hide the error. The timeout finishes the dial.
-                GuardedScheduler.logFailure(e);
+            } catch (IOException | RuntimeException e) {
+                fail(DialError.ofConnect(e, target));
             }
         }
 
         @Override
-        Link completeHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
+        void startHandshake(Wire wire) {
+            handshake = identity.dial(target);
+            wire.send(ByteBuffer.wrap(handshake.greeting()), problem -> {});
+        }
+
+        @Override
+        int maxHandshakeMessage() {
+            return Handshake.MAX_MESSAGE;
+        }
+
+        @Override
+        Link continueHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
             Handshake.Dialler.VerifiedAnswer answer =
                     Objects.requireNonNull(handshake).verifyAnswer(message);
             wire.send(ByteBuffer.wrap(answer.confirmation()), problem -> {});
@@ -227,18 +197,25 @@ final class LinkDialler {
         }
 
         @Override
-        void onHandshakeFailed(String reason) {
-            fail(new DialError(reason, DialCause.OTHER, DialFailure.OTHER, false));
+        void onHandshakeFailed(Wire wire, Handshake.FailedException failure) {
+            fail(DialError.ofAnswer(failure));
         }
 
         @Override
-        void onHandshakeInterrupted(String reason) {
-            fail(reason, DialCause.OTHER);
+        void onHandshakeInterrupted(Throwable cause) {
+            fail(DialError.ofConnection(cause, target));
+        }
+
+        private String describeTarget() {
+            return target.id() + " at " + target.linkAddress();
         }
 
         private void warn(String reason) {
             if (!peer.isLeaving() && warningThrottle.allows(PeerId.of(target), reason, System.nanoTime())) {
-                log.warn("Cannot open a link to {}: {}. This node tries again when it needs the link", target, reason);
+                log.warn(
+                        "Cannot open a link to {}: {}. This node tries again when it needs the link",
+                        describeTarget(),
+                        reason);
             }
         }
 
@@ -246,18 +223,16 @@ final class LinkDialler {
             fail(new DialError(reason, cause, DialFailure.OTHER, true));
         }
 
-        private void fail(DialError directError) {
+        private void fail(DialError error) {
             if (!finished.compareAndSet(false, true)) {
                 return;
             }
-            String usedProxy = proxy;
-            DialError error = usedProxy == null ? directError : directError.through(usedProxy);
             String reason = error.reason();
             if (!error.expected()) {
                 warn(reason);
             }
-            abandon(CloseCode.GOING_AWAY);
-            log.debug("Cannot open a link to {}: {}", target, reason);
+            abandon();
+            log.debug("Cannot open a link to {}: {}", describeTarget(), reason);
             boolean refused = error.failure() == DialFailure.REFUSED;
             if (refused) {
                 // Notify first, so that a dead master is reported before its callers retry.
@@ -271,7 +246,7 @@ final class LinkDialler {
                 waitingCalls.forEach(acceptedLink::call);
             } else {
                 waitingCalls.forEach(
-                        call -> call.completeNotSent("no connection to " + target + ": " + reason, refused));
+                        call -> call.completeNotSent("no connection to " + describeTarget() + ": " + reason, refused));
             }
         }
     }

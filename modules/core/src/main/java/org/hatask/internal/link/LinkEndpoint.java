@@ -1,190 +1,129 @@
 package org.hatask.internal.link;
 
 import java.nio.ByteBuffer;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.Handshake.FailedException;
-import org.hatask.internal.link.protocol.MessageAssembler;
-import org.hatask.internal.link.protocol.MessageAssembler.TooLargeException;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The local end of a WebSocket connection between two nodes, independent of the WebSocket library. The endpoint first
- * runs the {@link Handshake}, which authenticates the other node (the peer), and then passes all messages to the
- * {@link Link}.
+ * The local end of a connection between two nodes. The endpoint first runs the {@link Handshake}, which authenticates
+ * the other node (the peer), and then passes all messages to the {@link Link}.
  *
- * <p>The reading thread delivers the parts of messages in order. The link timer may call {@link #abandon}, and any
- * thread may call {@link #onClose}. The monitor of this object guards the wire and the flags.
+ * <p>The thread of the {@link Wire} delivers all events in order. Any thread may call {@link #abandon}. The monitor of
+ * this object guards {@code wire} and {@code abandoned}.
  */
 public abstract class LinkEndpoint {
 
-    private static final Logger log = LoggerFactory.getLogger(LinkEndpoint.class);
-
-    private final MessageAssembler assembler = new MessageAssembler();
     private @Nullable Wire wire;
+
     /** Whether the connection was given up before the handshake completed. */
     private boolean abandoned;
 
-    private boolean socketClosed;
     private volatile @Nullable Link link;
 
-    /** Sends this side's first handshake message, if there is one. Called when the socket has opened. */
-    void startHandshake(Wire wire) throws FailedException {}
+    /** Sends this side's first handshake message, if there is one. */
+    void startHandshake(Wire wire) {}
 
-    /** Verifies the peer's last handshake message and creates the link. */
-    abstract Link completeHandshake(Wire wire, ByteBuffer message) throws FailedException;
+    /** Returns the size limit of the peer's next handshake message, in bytes. */
+    abstract int maxHandshakeMessage();
 
-    /** Reports that the handshake failed. Called at most once by this class, on any thread. */
-    abstract void onHandshakeFailed(String reason);
+    /** Handles a handshake message of the peer. Returns the link, or null if the handshake needs another message. */
+    abstract @Nullable Link continueHandshake(Wire wire, ByteBuffer message) throws FailedException;
+
+    /** Reports that the peer has sent an invalid handshake message. The wire is closed afterwards. */
+    abstract void onHandshakeFailed(Wire wire, FailedException failure);
 
     /**
-     * Reports that the connection ended during the handshake, although neither side has rejected the other. This is
-     * normal if a node is slow while it starts, or dies. {@link Reachability} reports a failure that lasts.
+     * Reports that the connection ended during the handshake. This is normal if a node is slow while it starts, or
+     * dies. {@link Reachability} reports a failure that lasts.
      */
-    abstract void onHandshakeInterrupted(String reason);
+    abstract void onHandshakeInterrupted(Throwable cause);
 
-    /** Starts the handshake on the opened socket. */
-    public final void onOpen(Wire created) {
-        boolean tooLate;
+    /** Starts the handshake on the opened connection. */
+    public final void onOpen(Wire opened) {
         synchronized (this) {
-            wire = created;
-            tooLate = abandoned;
+            wire = opened;
         }
-        if (tooLate) {
-            created.close(CloseCode.VIOLATED_POLICY);
+        if (handshakeWire() == null) {
+            opened.close();
+        } else {
+            startHandshake(opened);
+        }
+    }
+
+    /** Returns the wire, or null if the handshake was given up. */
+    private synchronized @Nullable Wire handshakeWire() {
+        return abandoned ? null : wire;
+    }
+
+    /** Returns whether the handshake is complete. */
+    public final boolean isEstablished() {
+        return link != null;
+    }
+
+    /**
+     * Handles the arrival of a part of a message.
+     *
+     * @param length the size of the whole message in bytes
+     * @return false if the connection is given up, so that the wire must discard its data
+     */
+    public final boolean onData(int length) {
+        Link established = link;
+        if (established != null) {
+            established.recordActivity();
+            return true;
+        }
+        Wire current = handshakeWire();
+        if (current != null && length > maxHandshakeMessage()) {
+            reject(current, new Handshake.OtherProtocolException());
+            return false;
+        }
+        return current != null;
+    }
+
+    /** Handles a complete message. */
+    public final void onMessage(ByteBuffer message) {
+        Link established = link;
+        if (established != null) {
+            established.onMessage(message);
             return;
         }
-        try {
-            startHandshake(created);
-        } catch (FailedException e) {
-            reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /**
-     * Handles a part of a binary message. The caller may reuse the buffer afterwards.
-     *
-     * @param last whether this part completes the message
-     */
-    public final void onBinary(ByteBuffer part, boolean last) {
-        Link establishedLink = link;
-        try {
-            if (establishedLink != null) {
-                establishedLink.recordActivity();
-            }
-            int limit = establishedLink == null ? Handshake.MAX_MESSAGE : Outbox.MAX_MESSAGE;
-            ByteBuffer message = assembler.add(part, last, limit);
-            if (message == null) {
-                return;
-            }
-            if (establishedLink != null) {
-                establishedLink.onMessage(message);
-            } else {
-                onHandshakeMessage(message);
-            }
-        } catch (TooLargeException e) {
-            reject(CloseCode.TOO_BIG, "the peer's handshake message is too large");
-            closeAfterInvalidMessage(CloseCode.TOO_BIG, String.valueOf(e.getMessage()));
-        } catch (FailedException e) {
-            reject(CloseCode.VIOLATED_POLICY, String.valueOf(e.getMessage()));
-        }
-    }
-
-    /** Closes the connection, before or after the handshake, because a text message or a part of one has arrived. */
-    public final void onText() {
-        reject(CloseCode.CANNOT_ACCEPT, "the peer sent a text message");
-        closeAfterInvalidMessage(CloseCode.CANNOT_ACCEPT, "a text message");
-    }
-
-    private void closeAfterInvalidMessage(CloseCode code, String description) {
-        Link establishedLink = link;
-        if (establishedLink != null && establishedLink.isOpen()) {
-            log.warn(
-                    "Closing the {}: the peer sent {}. A new link is opened when needed. "
-                            + "Check for a proxy between the nodes that changes WebSocket messages",
-                    establishedLink,
-                    description);
-            establishedLink.close(code, establishedLink + " was closed: the peer sent " + description);
-        }
-    }
-
-    private void onHandshakeMessage(ByteBuffer message) throws FailedException {
-        Wire current;
-        synchronized (this) {
-            current = wire;
-            if (abandoned || current == null) {
-                return;
+        Wire current = handshakeWire();
+        if (current != null) {
+            try {
+                link = continueHandshake(current, message);
+            } catch (FailedException e) {
+                reject(current, e);
             }
         }
-        Link created = completeHandshake(current, message);
-        boolean tooLate;
-        synchronized (this) {
-            link = created;
-            tooLate = socketClosed;
-        }
-        if (tooLate) {
-            // The socket was closed during the handshake, so onClose() did not see the link.
-            closeLink(created);
-        }
-    }
-
-    /** Closes a connection whose handshake is not complete, and reports the failure once. */
-    final void reject(CloseCode code, String reason) {
-        abandon(code, () -> onHandshakeFailed(reason));
-    }
-
-    /** Closes the connection if the handshake is not complete. */
-    final void abandon(CloseCode code) {
-        abandon(code, () -> {});
     }
 
     /** Reports before it closes, so that the handshake has ended here when the peer sees the closed connection. */
-    private void abandon(CloseCode code, Runnable report) {
+    private void reject(Wire current, FailedException failure) {
+        onHandshakeFailed(current, failure);
+        abandon();
+    }
+
+    /** Closes the connection if the handshake is not complete. */
+    final void abandon() {
         Wire current;
         synchronized (this) {
-            if (abandoned || link != null) {
-                return;
-            }
+            current = link == null ? handshakeWire() : null;
             abandoned = true;
-            current = wire;
         }
-        report.run();
         if (current != null) {
-            current.close(code);
+            current.close();
         }
     }
 
-    /**
-     * Handles the closing of the socket. Repeated calls have no effect.
-     *
-     * @param code the WebSocket status code that the peer sent
-     */
-    public final void onClose(int code) {
-        Link establishedLink;
-        boolean interruptsHandshake;
-        synchronized (this) {
-            establishedLink = link;
-            socketClosed = true;
-            interruptsHandshake = establishedLink == null && !abandoned;
-            abandoned = abandoned || interruptsHandshake;
+    /** Handles the end of the connection. Only the first call has an effect. */
+    public final void onClose(Throwable cause) {
+        Link established = link;
+        if (established != null) {
+            established.close("the connection to " + established.peer().nodeId() + " was closed");
+        } else {
+            onHandshakeInterrupted(cause);
+            abandon();
         }
-        if (establishedLink != null) {
-            closeLink(establishedLink);
-        } else if (interruptsHandshake && code == CloseCode.VIOLATED_POLICY.number()) {
-            onHandshakeFailed("the peer refused the handshake; see the peer's log for the reason");
-        } else if (interruptsHandshake) {
-            onHandshakeInterrupted("the peer closed the connection during the handshake");
-        }
-    }
-
-    private static void closeLink(Link link) {
-        link.close(CloseCode.GOING_AWAY, "the connection to " + link.peer().nodeId() + " was closed");
-    }
-
-    /** Logs a socket error. If the error ends the connection, {@link #onClose} is called as well. */
-    public final void onError(Throwable problem) {
-        log.debug("Error on a link connection: {}", problem.toString());
     }
 }

@@ -5,17 +5,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.Handshake.PeerId;
-import org.hatask.internal.supervision.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * node at the other end.
  *
  * <p>Thread-safe. The monitor of each {@link PeerLinks} guards the state of one peer. The reading thread of a connection adds its
- * link, and only the link timer removes a peer. This class owns the {@code ha-link-write} threads, at most one per busy link.
+ * link, and only the link timer removes a peer.
  */
 final class LinkRegistry {
 
@@ -35,13 +30,6 @@ final class LinkRegistry {
     private final LinkContext context;
     private final LinkMemoryBudget memory;
     private final Map<PeerId, PeerLinks> peers = new ConcurrentHashMap<>();
-    private final ExecutorService writers = new ThreadPoolExecutor(
-            0,
-            Integer.MAX_VALUE,
-            10,
-            TimeUnit.SECONDS,
-            new SynchronousQueue<>(),
-            EngineThreads.numbered("ha-link-write-"));
     private final AtomicBoolean closed = new AtomicBoolean();
     /** Whether this node is stopping and has asked its peers to send no more calls. */
     private volatile boolean leaving;
@@ -65,18 +53,14 @@ final class LinkRegistry {
         return peers.values().stream().flatMap(peer -> peer.links().stream()).toList();
     }
 
-    ExecutorService writers() {
-        return writers;
-    }
-
     /** Creates the link for a completed handshake, and sends everything that was waiting for a link to this peer. */
     Link establish(Handshake.Agreement agreement, boolean dialled, Wire wire) {
         LinkMemoryBudget.PeerAccount account = memory.account(agreement.peer());
-        Link link = new Link(agreement, dialled, wire, account, writers, context, System::nanoTime);
+        Link link = new Link(agreement, dialled, wire, account, context, System::nanoTime);
         PeerLinks peer = peer(link.peer());
         List<PendingCall> waiting = peer.add(link);
         if (waiting == null || closed.get()) {
-            link.close(CloseCode.GOING_AWAY, STOPPING);
+            link.close(STOPPING);
             return link;
         }
         log.debug("Established {}", link);
@@ -112,7 +96,6 @@ final class LinkRegistry {
         }
         peers.values().forEach(peer -> peer.close().forEach(call -> call.completeNotSent(STOPPING)));
         flushAndClose(links());
-        writers.shutdown();
         return true;
     }
 
@@ -127,6 +110,6 @@ final class LinkRegistry {
         } catch (ExecutionException | TimeoutException e) {
             log.debug("Closing links that still have unsent frames");
         }
-        links.forEach(link -> link.close(CloseCode.GOING_AWAY, STOPPING));
+        links.forEach(link -> link.close(STOPPING));
     }
 }

@@ -20,7 +20,6 @@ import org.hatask.internal.text.Durations;
  * @param maxServed the maximum number of concurrent calls from a peer on one link. The value is far above the usual
  *     executor capacity, and protects the memory of a node whose executor has been configured much larger
  * @param flushTimeout how long closing waits for queued frames to be sent
- * @param useProxy whether outgoing links use the JVM's HTTP proxy ({@code ha.link.use-proxy})
  */
 public record LinkSettings(
         Duration connectTimeout,
@@ -32,8 +31,7 @@ public record LinkSettings(
         Duration departedIdle,
         int maxHandshakes,
         int maxServed,
-        Duration flushTimeout,
-        boolean useProxy) {
+        Duration flushTimeout) {
 
     /** The lower bound of {@code maxMessageSize}. An error response might not fit into a smaller message. */
     static final int MIN_MESSAGE_SIZE = 16 * 1024;
@@ -55,8 +53,7 @@ public record LinkSettings(
                 Duration.ofSeconds(10),
                 256,
                 16 * 1024,
-                Duration.ofSeconds(1),
-                false);
+                Duration.ofSeconds(1));
     }
 
     /**

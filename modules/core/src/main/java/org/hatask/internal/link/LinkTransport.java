@@ -31,11 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries task calls between nodes over <em>links</em>: authenticated WebSocket connections that are opened on demand
+ * Carries task calls between nodes over <em>links</em>: authenticated connections that are opened on demand
  * and used in both directions. The node at the other end is the <em>peer</em>, and opening a link is called
- * <em>dialling</em>. A node prefers a link that it opened itself for its own calls, because such a link has its own
- * reading thread. A link that the peer opened is read by the web server's threads, which the application's requests can
- * use up.
+ * <em>dialling</em>.
  *
  * <p>This class routes calls, and connects and stops the parts that do the rest: {@link LinkRegistry} holds the links,
  * {@link LinkDialler} and {@link LinkAcceptor} open them, and {@link PeerMonitor} detects dead peers. This class owns
@@ -66,6 +64,7 @@ public final class LinkTransport implements AutoCloseable {
     private final LinkAcceptor acceptor;
     private final PeerMonitor monitor;
     private final ScheduledExecutorService timer = new GuardedScheduler(1, EngineThreads.numbered("ha-link-timer-"));
+    private final ExecutorService statisticsThread = EngineThreads.newSerialExecutor("ha-link-statistics-");
     private final ServedCalls servedCalls = new ServedCalls();
     private final AtomicLong callIds = new AtomicLong();
     private final List<ReportListener> reportListeners = new CopyOnWriteArrayList<>();
@@ -74,7 +73,7 @@ public final class LinkTransport implements AutoCloseable {
     private volatile Runnable problemListener = () -> {};
 
     /**
-     * Creates a transport that connects over the network.
+     * Creates a transport. To accept links, the caller must then pass the {@link #acceptor()} to the connector.
      *
      * @param cluster name of the cluster
      * @param self returns this node
@@ -83,7 +82,7 @@ public final class LinkTransport implements AutoCloseable {
      * @param receiver executes the calls of other nodes
      * @param report returns this node's report for each heartbeat; called on any thread, and must not block
      * @param settings timeouts and limits
-     * @param tls called before every dial, because certificates are renewed
+     * @param connector opens the connections, and is closed with this transport
      */
     public LinkTransport(
             String cluster,
@@ -93,37 +92,6 @@ public final class LinkTransport implements AutoCloseable {
             TaskReceiver receiver,
             Supplier<NodeReport> report,
             LinkSettings settings,
-            Supplier<ClientTls> tls) {
-        this(cluster, self, keys, codec, receiver, report, settings, tls, new LinkClient(settings));
-    }
-
-    /**
-     * Creates a transport that connects nodes within one JVM.
-     *
-     * @param port this node's connection to the in-memory network
-     */
-    public LinkTransport(
-            String cluster,
-            Supplier<Node> self,
-            ClusterKeys keys,
-            TaskCodec codec,
-            TaskReceiver receiver,
-            Supplier<NodeReport> report,
-            LinkSettings settings,
-            MemoryPort port) {
-        this(cluster, self, keys, codec, receiver, report, settings, ClientTls::platformDefault, port);
-        port.serve(acceptor);
-    }
-
-    private LinkTransport(
-            String cluster,
-            Supplier<Node> self,
-            ClusterKeys keys,
-            TaskCodec codec,
-            TaskReceiver receiver,
-            Supplier<NodeReport> report,
-            LinkSettings settings,
-            Supplier<ClientTls> tls,
             Connector connector) {
         this.report = report;
         this.flushTimeout = settings.flushTimeout();
@@ -131,7 +99,7 @@ public final class LinkTransport implements AutoCloseable {
         LocalIdentity identity = new LocalIdentity(cluster, self, keys);
         LinkContext context = new LinkContext(settings, codec, receiver, servedCalls, new LinkEventRouter());
         this.registry = new LinkRegistry(context);
-        this.dialler = new LinkDialler(identity, tls, connector, settings.connectTimeout(), registry, timer);
+        this.dialler = new LinkDialler(identity, connector, settings.connectTimeout(), registry, timer);
         this.acceptor = new LinkAcceptor(identity, settings, registry);
         this.monitor = new PeerMonitor(context, registry, dialler, report);
         long period = monitor.tickPeriodNanos();
@@ -342,7 +310,7 @@ public final class LinkTransport implements AutoCloseable {
         return response;
     }
 
-    /** Sets the source of this node's answers to {@link #poll}. The supplier is called on a link writer thread. */
+    /** Sets the source of this node's answers to {@link #poll}. The supplier is called on the thread {@code ha-link-statistics}. */
     public void setStatisticsSupplier(Supplier<byte[]> ownStatistics) {
         statisticsSupplier = ownStatistics;
     }
@@ -358,11 +326,11 @@ public final class LinkTransport implements AutoCloseable {
     }
 
     /**
-     * Stops accepting links, and closes the accepted links after sending their queued frames. This node's calls continue over the links
+     * Closes the port, and closes the accepted links after sending their queued frames. This node's calls continue over the links
      * that it opened. Blocks for at most twice the flush timeout.
      */
     public void closeAccepted() {
-        acceptor.stop();
+        connector.stopListening();
         awaitLastCalls();
         registry.flushAndClose(
                 registry.links().stream().filter(link -> !link.isDialled()).toList());
@@ -385,23 +353,14 @@ public final class LinkTransport implements AutoCloseable {
     @Override
     public void close() {
         goAway();
-        acceptor.stop();
+        connector.stopListening();
         if (!registry.close()) {
             return;
         }
         acceptor.abandonHandshakes();
         timer.shutdownNow();
-        List<ExecutorService> pools = List.of(dialler.threads(), acceptor.closers());
-        pools.forEach(ExecutorService::shutdown);
-        long deadline = System.nanoTime() + flushTimeout.toNanos();
-        try {
-            for (ExecutorService pool : pools) {
-                pool.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-        pools.forEach(ExecutorService::shutdownNow);
+        statisticsThread.shutdownNow();
+        dialler.threads().shutdownNow();
         connector.close();
     }
 
@@ -438,7 +397,7 @@ public final class LinkTransport implements AutoCloseable {
         @Override
         public void onPoll(Link link) {
             try {
-                registry.writers().execute(() -> {
+                statisticsThread.execute(() -> {
                     link.sendHeartbeat(monitor.encodeHeartbeat());
                     link.sendStatistics(statisticsSupplier);
                 });

@@ -1,23 +1,21 @@
 package org.hatask.internal.link;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.SocketException;
 import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 
 /** Attaches one node to a {@link MemoryNetwork}, and can disconnect the node to simulate a network failure. Thread-safe. */
 public final class MemoryPort implements Connector {
-
-    private static final ClientAddress LOOPBACK = ClientAddress.of("127.0.0.1");
 
     private final MemoryNetwork network;
     private final ExecutorService reader = Executors.newSingleThreadExecutor(EngineThreads.numbered("ha-link-memory-"));
@@ -33,7 +31,7 @@ public final class MemoryPort implements Connector {
     }
 
     /** Starts accepting connections from other nodes. */
-    void serve(LinkAcceptor linkAcceptor) {
+    public void serve(LinkAcceptor linkAcceptor) {
         acceptor = linkAcceptor;
         network.add(this);
     }
@@ -62,13 +60,13 @@ public final class MemoryPort implements Connector {
     /** Breaks all connections and stops listening. To other nodes, this looks like the death of the process. */
     @Override
     public void close() {
-        network.remove(this);
+        stopListening();
         closeAllConnections();
         reader.shutdown();
     }
 
     private void closeAllConnections() {
-        List.copyOf(wires).forEach(wire -> wire.close(CloseCode.CLOSED_ABNORMALLY));
+        List.copyOf(wires).forEach(MemoryWire::close);
     }
 
     void add(MemoryWire wire) {
@@ -89,31 +87,23 @@ public final class MemoryPort implements Connector {
     }
 
     @Override
-    public void probe(URI uri) throws RefusedException {
-        if (!disconnected) {
-            network.findPort(uri);
-        }
+    public void stopListening() {
+        network.remove(this);
     }
 
     @Override
-    public void connect(URI uri, ClientTls tls, String greeting, LinkEndpoint endpoint)
-            throws ExecutionException, RefusedException {
-        MemoryPort remotePort = network.findPort(uri);
+    public void connect(URI address, LinkEndpoint endpoint) throws IOException {
+        MemoryPort remotePort = network.findPort(address);
         LinkAcceptor remoteAcceptor = remotePort.acceptor;
         if (disconnected || remotePort.disconnected || remoteAcceptor == null) {
-            throw new ExecutionException(new IOException("the peer is unreachable"));
+            throw new SocketException("the peer is unreachable");
         }
-        LinkEndpoint accepting;
-        try {
-            accepting = remoteAcceptor.accept(LOOPBACK, greeting);
-        } catch (UpgradeRefusedException e) {
-            throw new ExecutionException(new IOException("the peer refused the connection: " + e.getMessage()));
-        }
+        LinkEndpoint accepting = remoteAcceptor.accept(InetAddress.getLoopbackAddress());
         MemoryWire wire = MemoryWire.connect(this, endpoint, remotePort, accepting);
-        endpoint.onOpen(wire);
-        accepting.onOpen(wire.otherEnd());
+        remotePort.dispatch(() -> accepting.onOpen(wire.otherEnd()));
+        dispatch(() -> endpoint.onOpen(wire));
         if (disconnected || remotePort.disconnected) {
-            wire.close(CloseCode.CLOSED_ABNORMALLY); // A concurrent cut() may have missed this wire.
+            wire.close(); // A concurrent cut() may have missed this wire.
         }
     }
 }

@@ -1,11 +1,12 @@
 package org.hatask.internal.link;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.jspecify.annotations.Nullable;
 
 /** One end of a connection between two {@link MemoryPort}s. Messages are delivered in order, on the receiving port's thread. */
@@ -46,20 +47,25 @@ final class MemoryWire implements Wire {
             return;
         }
         MemoryWire remote = otherEnd();
-        remote.port.dispatch(() -> remote.endpoint.onBinary(message, true));
+        remote.port.dispatch(() -> remote.endpoint.onMessage(message));
         done.accept(null);
     }
 
     @Override
-    public void close(CloseCode code) {
+    public Executor thread() {
+        return port.reader();
+    }
+
+    @Override
+    public void close() {
         if (closed.compareAndSet(false, true)) {
-            notifyClosed(code);
-            otherEnd().notifyClosed(code);
+            notifyClosed();
+            otherEnd().notifyClosed();
         }
     }
 
-    private void notifyClosed(CloseCode code) {
+    private void notifyClosed() {
         port.remove(this);
-        port.dispatch(() -> endpoint.onClose(code.number()));
+        port.dispatch(() -> endpoint.onClose(new EOFException()));
     }
 }

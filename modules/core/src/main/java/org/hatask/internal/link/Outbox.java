@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.hatask.internal.link.noise.CipherState;
@@ -15,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The send queue of one {@link Link}. Packs the queued {@code Frame}s, such as calls and responses, into encrypted
- * WebSocket messages.
+ * messages.
  *
  * <p>Only one message is in flight at a time, and the frames that are queued in the meantime are batched into the next
  * message. A busy link thus pays for encryption, header and system call once per batch, and no thread waits for a slow
@@ -38,7 +37,6 @@ public final class Outbox {
     private final Wire wire;
     private final CipherState cipher;
     private final LinkMemoryBudget.PeerAccount memory;
-    private final Executor writer;
     private final Consumer<Throwable> onFailure;
     private final Queue<QueuedFrame> smallFrames = new ArrayDeque<>();
     /** The frames that need fragments, and the small frames that must not overtake them. */
@@ -59,21 +57,13 @@ public final class Outbox {
      * Creates an empty outbox.
      *
      * @param memory the account to which queued frames are charged
-     * @param writer writes to the socket when the thread that calls {@link #offer} must not. A servlet container may
-     *     break the connection if the writing thread is interrupted, which can happen to a caller or a cancelled task
-     *     at any time
      * @param onFailure called when a message cannot be sent
      */
-    Outbox(
-            Wire wire,
-            CipherState cipher,
-            LinkMemoryBudget.PeerAccount memory,
-            Executor writer,
-            Consumer<Throwable> onFailure) {
+    Outbox(Wire wire, CipherState cipher, LinkMemoryBudget.PeerAccount memory, Consumer<Throwable> onFailure) {
+
         this.wire = wire;
         this.cipher = cipher;
         this.memory = memory;
-        this.writer = writer;
         this.onFailure = onFailure;
     }
 
@@ -90,7 +80,8 @@ public final class Outbox {
      *
      * @param call the call that the frame belongs to, or null
      * @param limit the maximum number of queued bytes, including this frame; an empty outbox accepts a frame of any size
-     * @param directly whether this thread may write to an idle socket, which is faster than waking a writer thread
+     * @param directly whether this thread writes to an idle socket itself. That is faster for a single call. With
+     *     several calls in progress, the thread of the wire is faster, because it sends their frames together
      */
     OfferResult offer(byte[] frame, @Nullable PendingCall call, long limit, boolean directly) {
         return offer(frame, call, limit, directly, isLarge(frame));
@@ -131,9 +122,9 @@ public final class Outbox {
             sending = true;
             flushed = new CompletableFuture<>();
         }
-        boolean direct = directly && !Thread.currentThread().isInterrupted();
-        // Send at most one message. Frames that were queued in the meantime may be too much work for this thread.
-        if (!direct || (sendNext() && !stopIfEmpty())) {
+        if (directly) {
+            sendNext();
+        } else {
             scheduleWriter();
         }
         return OfferResult.ACCEPTED;
@@ -141,7 +132,7 @@ public final class Outbox {
 
     private void scheduleWriter() {
         try {
-            writer.execute(this::sendAll);
+            wire.thread().execute(this::sendNext);
         } catch (RejectedExecutionException e) {
             onFailure.accept(e);
         }
@@ -169,23 +160,20 @@ public final class Outbox {
         }
     }
 
-    /** Sends messages until the queue is empty or a send completes asynchronously. The callback of that send then continues. */
-    private void sendAll() {
-        boolean more = true;
-        while (more) {
-            more = sendNext();
+    private void sendNext() {
+        ByteBuffer message = nextMessage();
+        if (message != null) {
+            wire.send(message, this::onSent);
         }
     }
 
-    /** Sends the next message, and returns whether the send completed synchronously. */
-    private boolean sendNext() {
-        ByteBuffer message = nextMessage();
-        if (message == null) {
-            return false;
+    /** Leaves each further message to a new job, so that a long queue delays neither a caller nor other links. */
+    private void onSent(@Nullable Throwable problem) {
+        if (problem != null) {
+            onFailure.accept(problem);
+        } else if (!stopIfEmpty()) {
+            scheduleWriter();
         }
-        SendCallback callback = new SendCallback();
-        wire.send(message, callback);
-        return callback.onSendReturned();
     }
 
     /** Clears {@code sending} if the queue is empty, and returns whether the queue was empty. */
@@ -277,31 +265,5 @@ public final class Outbox {
             memory.release(frame.length);
         }
         return 0;
-    }
-
-    /**
-     * Continues sending when a message is complete. If the wire calls back from within {@code send}, the caller's loop continues
-     * instead, which avoids recursion. A thread compares {@code sender} only with itself, so the field needs no synchronization.
-     */
-    private final class SendCallback implements Consumer<@Nullable Throwable> {
-
-        private @Nullable Thread sender = Thread.currentThread();
-        private boolean completedInline;
-
-        @Override
-        public void accept(@Nullable Throwable problem) {
-            if (problem != null) {
-                onFailure.accept(problem);
-            } else if (Thread.currentThread() == sender) {
-                completedInline = true;
-            } else {
-                sendAll();
-            }
-        }
-
-        boolean onSendReturned() {
-            sender = null;
-            return completedInline;
-        }
     }
 }

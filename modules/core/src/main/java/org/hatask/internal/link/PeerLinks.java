@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * peer, and the <em>backoff</em> is the delay after a failed dial. Calls that wait for a connection share one dial. The
  * monitor of this object guards all state, and no callback runs under the monitor.
  *
- * <p>Calls prefer a link that this node opened. A link that the peer opened, an <em>accepted</em> link, is read by the
- * threads that also serve the application's HTTP requests. If all of those threads wait for responses, no thread is
- * left to read the responses. An accepted link therefore carries this node's calls only after a dial has failed.
+ * <p>Calls prefer a link that this node opened. Only a dial proves that the address of the peer is correct,
+ * and a later refusal that its process has died. A link that the peer opened, an <em>accepted</em> link, carries this
+ * node's calls only after a dial has failed.
  */
 final class PeerLinks {
 
@@ -44,8 +44,6 @@ final class PeerLinks {
          * dial follows quickly.
          */
         BROKEN(20, 5_000),
-        /** The response was not HTTP. The JDK's client never releases such a connection, so further dials are rare. */
-        NO_HTTP(1_000, 60_000),
         /** There was no response, or none that leads to a link. */
         OTHER(1_000, 5_000);
 
@@ -137,11 +135,6 @@ final class PeerLinks {
         }
         dialling = true;
         return true;
-    }
-
-    /** Returns whether a link has existed before. A new dial then means that the link broke, possibly because the peer died. */
-    synchronized boolean wasConnected() {
-        return connectedBefore;
     }
 
     synchronized void dialSucceeded() {

@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.FrameCodec;
 import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.hatask.internal.link.protocol.NodeReport;
@@ -93,7 +92,7 @@ final class PeerMonitor {
         if (timedOut) {
             long now = System.nanoTime();
             peer.onHeartbeatTimeout(now);
-            // Accepted links have a longer timeout, which is pointless once another link to the peer has timed out.
+            // Otherwise calls would move to an accepted link that is about to time out as well.
             peer.links().forEach(other -> other.closeIfAlsoTimedOut(now));
         } else {
             dialler.redialIfWatched(link.peer(), true);
@@ -119,7 +118,7 @@ final class PeerMonitor {
             if (member == null) {
                 peer.links().stream()
                         .filter(link -> link.isIdle(now, settings.departedIdle()))
-                        .forEach(link -> link.close(CloseCode.NORMAL_CLOSURE, id.nodeId() + " is no longer a member"));
+                        .forEach(link -> link.close(id.nodeId() + " is no longer a member"));
                 if (peer.isUnused()) {
                     registry.peers().remove(id, peer);
                 }

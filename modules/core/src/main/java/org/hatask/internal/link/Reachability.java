@@ -80,6 +80,8 @@ public final class Reachability {
         long now = reports.nanoTime();
         Node self = view.self();
         List<Node> others = othersInRingOrder(view);
+        // Reveals a closed port before the first call, also if no crash takeover dials in advance.
+        others.stream().filter(Node::acceptsLinks).findFirst().ifPresent(transport::redial);
         List<LinkProblem> found = new ArrayList<>();
         List<String> lasting = new ArrayList<>();
         Map<String, Long> earlier = Map.copyOf(failingSince);
@@ -127,14 +129,14 @@ public final class Reachability {
         reports.publish(cluster.view().self(), lines);
     }
 
-    /** Every invalid greeting gets the same HTTP status, so only the target's report shows that the key was the reason. */
+    /** Every invalid greeting gets the same refusal, so only the target's report shows that the key was the reason. */
     private FailedDial withKeyCheck(FailedDial failure, Node target, Node self) {
         return failure.cause() == DialCause.FORBIDDEN && reports.of(target).contains(REFUSED_KEY + self.incarnation())
                 ? new FailedDial(
                         failure.target(),
                         generatedKey ? DialCause.GENERATED_KEY : DialCause.WRONG_KEY,
                         failure.reachedBefore(),
-                        "the nodes have different cluster keys (HTTP status 403)")
+                        "the nodes have different cluster keys")
                 : failure;
     }
 
@@ -148,7 +150,7 @@ public final class Reachability {
         }
         return new LinkProblem(
                 target.id(),
-                "from " + dialler.id() + " at " + target.uri() + ": " + failure.error(),
+                "from " + dialler.id() + " at " + target.linkAddress() + ": " + failure.error(),
                 remedy,
                 alive
                         ? Certainty.ALIVE
@@ -160,16 +162,17 @@ public final class Reachability {
 
     private static String remedy(FailedDial failure, Node dialler, Node target, ClusterView view) {
         if (failure.reachedBefore() && failure.cause().occursAtCorrectAddress()) {
-            return "This address worked before. Check the network, firewalls and proxies between the nodes, and that the"
-                    + " web server of " + target.id() + " responds";
+            return "This address worked before. Check the network, firewalls and proxies between the nodes, and that "
+                    + target.id() + " responds";
         }
         String sharing = view.members().stream()
-                .filter(node -> node.uri().equals(target.uri()) && !node.isSameProcessAs(target))
+                .filter(node -> node.linkAddress().equals(target.linkAddress()) && !node.isSameProcessAs(target))
                 .map(Node::id)
                 .limit(MAX_PUBLISHED)
                 .collect(Collectors.joining(", "));
-        if (!sharing.isEmpty() && !failure.cause().isAboutKey() && failure.cause() != DialCause.JVM_PROXY) {
-            return "The same address is announced by " + sharing + ". Set ha.node.host and ha.node.port on each node to"
+        if (!sharing.isEmpty() && !failure.cause().isAboutKey()) {
+            return "The same address is announced by " + sharing
+                    + ". Set ha.node.host and ha.link.announced-port on each node to"
                     + " an address that leads only to that node, and not to a load balancer";
         }
         return failure.cause().remedy(target.id(), dialler.id());

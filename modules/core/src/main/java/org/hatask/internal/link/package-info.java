@@ -1,5 +1,5 @@
 /**
- * Carries calls, responses and heartbeats between nodes over authenticated, encrypted WebSocket connections, which are called links.
+ * Carries calls, responses and heartbeats between nodes over authenticated, encrypted TCP connections, which are called links.
  * {@link org.hatask.internal.link.LinkTransport} is the entry point, and {@code docs/wire-protocol.md} describes the protocol.
  */
 @NullMarked

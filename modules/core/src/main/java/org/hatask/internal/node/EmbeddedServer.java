@@ -28,18 +28,12 @@ public interface EmbeddedServer {
      * Describes a running web server. Other classes use this record instead of Spring Boot's {@code WebServer}, which
      * Spring Boot 4 provides only to web applications.
      *
-     * @param name the simple class name, such as {@code TomcatWebServer}
      * @param port negative if the server does not listen on a port
      */
-    record RunningServer(String name, int port) {
+    record RunningServer(int port) {
 
         public static @Nullable RunningServer of(@Nullable WebServer server) {
-            return server == null ? null : new RunningServer(server.getClass().getSimpleName(), server.getPort());
-        }
-
-        /** Returns whether this is Netty, the only server that accepts links in reactive applications. */
-        boolean isNetty() {
-            return name.equals("NettyWebServer");
+            return server == null ? null : new RunningServer(server.getPort());
         }
     }
 }

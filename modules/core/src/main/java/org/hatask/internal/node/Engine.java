@@ -4,6 +4,7 @@ import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
@@ -15,6 +16,7 @@ import org.hatask.internal.balance.Strategies;
 import org.hatask.internal.balance.TaskLoadBalancer;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.coordination.membership.StoreLinkReports;
@@ -41,6 +43,7 @@ import org.hatask.internal.intercept.MethodSecurity;
 import org.hatask.internal.intercept.SubmissionCheck;
 import org.hatask.internal.intercept.TaskRegistrar;
 import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.link.Connector;
 import org.hatask.internal.link.LinkTransport;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.link.MemoryPort;
@@ -90,13 +93,14 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final Verdict verdict;
     private final MarkPublisher marks;
     private final @Nullable MemoryPort memoryPort;
+    private final @Nullable LinkPort linkPort;
     private final LinkTransport transport;
     private final Reachability reachability;
     private final RetryBudget retryBudget;
     private final NodeChooser chooser;
     private final Dispatcher dispatcher;
 
-    /** @param network connects the nodes of one process; null if links use the web server */
+    /** @param network connects the nodes of one process; null if links use TCP */
     public Engine(
             ClusterParts cluster,
             ClusterKeys keys,
@@ -125,7 +129,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         TaskObserver observer = newObserver();
         health = newHealth();
         // Links in memory load no certificates, because these may not exist where tests run.
-        LinkTls tls = network == null ? LinkTls.of(settings.sslBundle(), context) : new LinkTls();
+        linkPort = network == null ? new LinkPort(settings, cluster.identity, context) : null;
 
         // The executor starts a thread, so the actions that the application can make fail come first.
         executor = newExecutor(observer, tests);
@@ -138,7 +142,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         });
         marks = new MarkPublisher(this, verdict, masterTasks, context, idleSleep);
         memoryPort = network == null ? null : new MemoryPort(network);
-        transport = newTransport(tls);
+        transport = newTransport(linkPort != null ? linkPort.connector() : Objects.requireNonNull(memoryPort));
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
 
@@ -218,15 +222,11 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 idleSleep);
     }
 
-    private LinkTransport newTransport(LinkTls tls) {
+    private LinkTransport newTransport(Connector connector) {
         TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
         Supplier<NodeReport> report = () -> HealthReports.own(executor, watchdog.state())
                 .withEpoch(cluster.election().mastership().heldEpoch());
-        if (memoryPort != null) {
-            return new LinkTransport(
-                    cluster.name(), this::self, keys, codec, receiver, report, settings.link(), memoryPort);
-        }
-        return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), tls);
+        return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector);
     }
 
     private NodeChooser newChooser(NodeLoads loads) {
@@ -268,11 +268,19 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         cluster.readiness.listenForStartup();
     }
 
-    /** Describes this node for its member record. Called at startup, when the port is known. */
+    /** Starts accepting links, and returns this node with its addresses. Called at startup, when the web server is running. */
     @SuppressWarnings("ReferenceEquality") // NONE is a marker.
-    Node describeSelf() {
-        Node announced =
-                cluster.identity.complete(memoryPort != null, settings.linksEnabled(), keys != ClusterKeys.NONE);
+    Node openLinks() {
+        Node node = cluster.identity.complete(memoryPort != null);
+        if (linkPort != null) {
+            return linkPort.open(node, keys != ClusterKeys.NONE, transport.acceptor());
+        }
+        Objects.requireNonNull(memoryPort).serve(transport.acceptor());
+        return node.withLinks(settings.linkPort().enabled() ? NodeLinks.BOTH : NodeLinks.NONE);
+    }
+
+    /** Adds the tasks and components of this node to its member record. */
+    Node describeSelf(Node announced) {
         RequiredLabels labels = new RequiredLabels(announced, settings.standalone()).addTasks(tasks().all());
         for (ComponentDefinition bean : components.definitions()) {
             labels.addForMaster("Bean '" + bean.name() + "'", bean.group(), bean.requires());

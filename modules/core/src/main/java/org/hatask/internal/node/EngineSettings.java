@@ -28,7 +28,7 @@ public record EngineSettings(
         Dispatch dispatch,
         ExecutorSettings executor,
         FailureSettings failureDetection,
-        boolean linksEnabled,
+        LinkPort.PortSettings linkPort,
         LinkSettings link,
         @Nullable String sslBundle,
         boolean generatedKey,

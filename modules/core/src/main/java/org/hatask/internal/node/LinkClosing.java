@@ -5,9 +5,9 @@ import org.hatask.internal.supervision.EngineLifecycle;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * Closes incoming links, the WebSocket connections from other nodes, during a shutdown. This must happen before the web
- * server closes its connections, which would cut off responses in transit. The node has already left the cluster at
- * that point. Outgoing links stay open until the beans that call tasks are destroyed.
+ * Closes the link port and the accepted links during a shutdown. The node has already left the cluster at that point, so
+ * other nodes do not mistake a refused connection for a crash. The last web request, whose calls may need the links, has
+ * finished. Outgoing links stay open until the beans that call tasks are destroyed.
  */
 public final class LinkClosing implements EngineLifecycle {
 
@@ -17,26 +17,11 @@ public final class LinkClosing implements EngineLifecycle {
      */
     private static final int GRACEFUL_SHUTDOWN = SmartLifecycle.DEFAULT_PHASE - 1024;
 
-    private final int phase;
     private final LinkTransport transport;
     private volatile boolean running;
 
-    private LinkClosing(int phase, LinkTransport transport) {
-        this.phase = phase;
+    public LinkClosing(LinkTransport transport) {
         this.transport = transport;
-    }
-
-    /** Closes the links after the last web request has finished, because the calls of a request may need the links. */
-    public static LinkClosing afterRequests(LinkTransport transport) {
-        return new LinkClosing(GRACEFUL_SHUTDOWN - 512, transport);
-    }
-
-    /**
-     * Closes the links before the graceful shutdown, for a server that treats a link as a request and would wait for
-     * the link to finish.
-     */
-    public static LinkClosing beforeRequestsEnd(LinkTransport transport) {
-        return new LinkClosing(GRACEFUL_SHUTDOWN + 1, transport);
     }
 
     @Override
@@ -57,6 +42,6 @@ public final class LinkClosing implements EngineLifecycle {
 
     @Override
     public int getPhase() {
-        return phase;
+        return GRACEFUL_SHUTDOWN - 512;
     }
 }

@@ -3,6 +3,7 @@ package org.hatask.internal.node;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.time.Instant;
@@ -11,13 +12,11 @@ import java.util.HexFormat;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cloud.commons.util.InetUtils;
 import org.springframework.cloud.commons.util.InetUtilsProperties;
@@ -152,22 +151,19 @@ public final class NodeIdentity {
         return hasConfiguredHost() && machine.isIdentifiedBy(host);
     }
 
-    private HostScope hostScope() {
-        return HostScope.of(host, machine.kind());
-    }
-
     /** Logs a warning if other hosts cannot reach the announced address, or if a promotion would not survive a deployment. */
     public void warnAboutDefaults(Node announced, boolean manualElection) {
-        HostScope scope = hostScope();
+        HostScope scope =
+                HostScope.of(Objects.requireNonNullElse(announced.linkAddress().getHost(), host), machine.kind());
         boolean hasLocalStore = endpoint.isOnThisMachine() || endpoint.hasLoopbackAddress();
         boolean isIntended = (scope == HostScope.LOOPBACK && hasLocalStore)
                 || (scope == HostScope.CONTAINER_BRIDGE && hasConfiguredHost());
         if (announced.acceptsLinks() && scope != HostScope.ROUTABLE && !isIntended) {
             log.warn(
                     "Node {} announces {}, which is {}. Nodes on other hosts cannot call this node. Set ha.node.host to"
-                            + " an address that all nodes can reach, and ha.node.port if the port is mapped",
+                            + " an address that all nodes can reach, and ha.link.announced-port if the port is mapped",
                     id,
-                    announced.uri(),
+                    announced.linkAddress(),
                     scope.description());
         } else if (announced.acceptsLinks()
                 && scope == HostScope.LOOPBACK
@@ -178,7 +174,7 @@ public final class NodeIdentity {
                             + " this machine. If that URL is a proxy to a database that nodes on other hosts share, set"
                             + " ha.security.key, and set ha.node.host to an address that all nodes can reach",
                     id,
-                    announced.uri(),
+                    announced.linkAddress(),
                     endpoint.address());
         }
         boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
@@ -214,67 +210,43 @@ public final class NodeIdentity {
         return node(URI.create("http://" + host));
     }
 
-    /**
-     * Returns the description that other nodes see, including the directions in which this node uses links (connections
-     * between nodes). A node without links still executes schedules and durable tasks, and may become master.
-     */
-    Node complete(boolean inMemory, boolean linksEnabled, boolean hasKey) {
+    /** Returns the description that other nodes see, except for the links. */
+    Node complete(boolean inMemory) {
         EmbeddedServer.RunningServer server = runningServer();
-        if (inMemory) {
-            return node(inMemory(server), linksEnabled ? NodeLinks.BOTH : NodeLinks.NONE);
+        if (server != null && server.port() > 0) {
+            return node(uri(server));
         }
-        LinkServerAdapter adapter =
-                context.getBeanProvider(LinkServerAdapter.class).getIfAvailable();
-        boolean listens = server != null && server.port() >= 0;
-        URI uri = server != null && listens
-                ? uri(server, adapter == null ? "" : adapter.path())
-                : URI.create("http://" + bracketed(host));
-        if (!linksEnabled) {
-            log.info("Node {} uses no links (ha.link.enabled=false), so its direct calls run only on this node", id);
-            return node(uri, NodeLinks.NONE);
-        }
-        String reason = unreachableReason(server, adapter);
-        if (reason == null) {
-            return node(uri, NodeLinks.BOTH);
-        }
-        // An unsuitable web server is probably a mistake, whereas an application without a server is a worker.
-        log.atLevel(listens && properties.acceptsTasks() ? Level.WARN : Level.INFO)
-                .log(
-                        "Node {} receives no direct calls from other nodes, because {}. Schedules and durable tasks are not affected{}",
-                        id,
-                        reason,
-                        hasKey ? "" : ". Without ha.security.key, its own direct calls run only on this node");
-        return node(uri, hasKey ? NodeLinks.OUTGOING : NodeLinks.NONE);
+        // Nodes in the same process reach each other by this address, which must therefore be unique.
+        String path = inMemory ? "/" + URLEncoder.encode(id, StandardCharsets.UTF_8) : "";
+        return node(URI.create("http://" + bracketed(host) + path));
     }
 
-    private Node node(URI uri, NodeLinks links) {
-        return node(uri).withLinks(links);
+    boolean hasWebServer() {
+        EmbeddedServer.RunningServer server = runningServer();
+        return server != null && server.port() > 0;
     }
 
-    private URI uri(EmbeddedServer.RunningServer server, String path) {
-        String serverScheme = ServerTls.of(context.getEnvironment()) != null ? "https" : "http";
+    /** Returns the local address of the link port if {@code ha.link.address} is not set, or null for all addresses. */
+    @Nullable
+    InetAddress defaultLinkAddress() throws UnknownHostException {
+        InetAddress serverAddress = context.getEnvironment().getProperty("server.address", InetAddress.class);
+        boolean isDevelopment = endpoint.isOnThisMachine() && HostScope.of(host, machine.kind()) == HostScope.LOOPBACK;
+        return isDevelopment && (serverAddress == null || serverAddress.isAnyLocalAddress())
+                ? InetAddress.getByName(host)
+                : serverAddress;
+    }
+
+    /** Returns the host, as part of a URI, at which other nodes reach a link port that has this local address. */
+    String linkHost(@Nullable InetAddress local) {
+        return bracketed(
+                hasConfiguredHost() || local == null || local.isAnyLocalAddress() ? host : local.getHostAddress());
+    }
+
+    private URI uri(EmbeddedServer.RunningServer server) {
+        String serverScheme = WebSettings.usesTls(context.getEnvironment()) ? "https" : "http";
         String scheme = Objects.requireNonNullElse(properties.scheme(), serverScheme);
         int port = Objects.requireNonNullElse(properties.port(), server.port());
-        return URI.create(scheme + "://" + bracketed(host) + ":" + port + path);
-    }
-
-    /** Returns a unique address. Nodes in the same process need no server to reach each other. */
-    private URI inMemory(EmbeddedServer.@Nullable RunningServer server) {
-        return server != null && server.port() > 0
-                ? uri(server, "")
-                : URI.create("http://" + bracketed(host) + "/" + URLEncoder.encode(id, StandardCharsets.UTF_8));
-    }
-
-    private static @Nullable String unreachableReason(
-            EmbeddedServer.@Nullable RunningServer server, @Nullable LinkServerAdapter adapter) {
-        if (server == null || server.port() < 0) {
-            return "it has no running web server";
-        }
-        return adapter != null
-                ? adapter.unsupportedReason(server)
-                : "its web server " + server.name()
-                        + " accepts no links. Use a servlet container with WebSocket support, or WebFlux on Netty "
-                        + "(spring-boot-starter-reactor-netty)";
+        return URI.create(scheme + "://" + bracketed(host) + ":" + port + WebSettings.basePath(context));
     }
 
     private static String bracketed(String host) {

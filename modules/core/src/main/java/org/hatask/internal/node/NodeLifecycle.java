@@ -134,7 +134,8 @@ public final class NodeLifecycle
 
     @Override
     public void start() {
-        Node node = engine.describeSelf().withTaskStore(durable.get().hasStore());
+        Node node = engine.describeSelf(engine.openLinks())
+                .withTaskStore(durable.get().hasStore());
         cluster.setSelf(node);
         engine.marks().start();
         log.info("Node {} (incarnation {}) joins cluster '{}'", node, node.incarnation(), parts.name());

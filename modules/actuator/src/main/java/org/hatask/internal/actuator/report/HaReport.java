@@ -355,6 +355,7 @@ public record HaReport(
      * @param masterEligible whether the member may become master
      * @param acceptsTasks whether the member executes tasks
      * @param links the directions in which the member uses links
+     * @param linkUri the address of the member's link port, or null
      * @param weight the member's relative share of the work
      * @param zone the member's zone, or null
      * @param labels the member's labels
@@ -379,6 +380,7 @@ public record HaReport(
             boolean masterEligible,
             boolean acceptsTasks,
             NodeLinks links,
+            @Nullable URI linkUri,
             int weight,
             @Nullable String zone,
             Set<String> labels,

@@ -85,6 +85,7 @@ public final class MemberReporter {
                 node.masterEligible(),
                 node.acceptsTasks(),
                 node.links(),
+                node.linkUri(),
                 node.weight(),
                 node.zone(),
                 node.labels(),

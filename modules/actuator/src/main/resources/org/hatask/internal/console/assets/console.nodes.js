@@ -53,7 +53,7 @@ function memberRow(node, report, ...cells) {
     node.labels?.length && `labels ${node.labels.join(', ')}`, node.links !== 'BOTH' && 'accepts no links'];
   return h('tr', { 'data-key': node.id, class: role === 'MASTER' ? 'is-master' : null },
     rowHeader(
-      !isSelf && node.links === 'BOTH' && isAtOwnAddress(report) ? h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id) : node.id,
+      !isSelf && node.links === 'BOTH' && hasWebServer(node) && isAtOwnAddress(report) ? h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id) : node.id,
       isSelf && h('span', { class: 'tag' }, 'this node'),
       h('small', null, details.filter(Boolean).join(' · '))),
     cell('Role', h('span', { class: `role ${role.toLowerCase()}` }, role), !node.acceptsTasks && h('small', null, 'only calls'), ownedGroups(node.leads)),
@@ -162,4 +162,9 @@ function changes(terms, now) {
       figure('Lasted', duration(term.end - term.begin), term.ongoing && h('span', { class: 'tag' }, 'now')),
       figure('Gap before', term.gapMillis === null ? unknown() : duration(term.gapMillis)),
       longCell('Cause', term.cause))), CHANGES_SHOWN, 'older');
+}
+
+/** A node without a web server announces its host without a port. */
+function hasWebServer(node) {
+  return /:\d+(\/|$)/.test(node.uri);
 }

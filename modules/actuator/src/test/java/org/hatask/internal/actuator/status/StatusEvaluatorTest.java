@@ -132,6 +132,7 @@ class StatusEvaluatorTest {
                 true,
                 true,
                 NodeLinks.BOTH,
+                null,
                 1,
                 null,
                 Set.of(),

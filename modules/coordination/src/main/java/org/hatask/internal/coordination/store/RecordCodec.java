@@ -134,7 +134,8 @@ public final class RecordCodec {
                 .filter(node -> isValidName(node.id())
                         && isValidName(node.incarnation())
                         && node.uri() != null
-                        && isValidAddress(node.uri())
+                        && isValidAddress(node.uri(), "http", "https")
+                        && (node.linkUri() == null || isValidLinkAddress(node.linkUri()))
                         && node.state() != null
                         && node.weight() >= 1
                         && Labels.areValid(node.labels())
@@ -215,10 +216,13 @@ public final class RecordCodec {
         return instant != null && !instant.isBefore(Instant.EPOCH) && instant.isBefore(MAX_INSTANT);
     }
 
-    /** Returns whether the URI is a plain HTTP address. With a query, a forged record could make every node request an arbitrary page. */
-    private static boolean isValidAddress(URI uri) {
-        boolean web = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
-        return web
+    private static boolean isValidLinkAddress(URI uri) {
+        return isValidAddress(uri, "tcp", "tls") && uri.getPort() > 0;
+    }
+
+    /** Returns whether the URI is a plain address. With a query, a forged record could lead an operator to an arbitrary page. */
+    private static boolean isValidAddress(URI uri, String... schemes) {
+        return Arrays.asList(schemes).contains(uri.getScheme())
                 && uri.getHost() != null
                 && uri.getPort() <= 65535
                 && uri.getPort() != 0

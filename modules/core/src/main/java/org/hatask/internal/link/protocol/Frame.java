@@ -5,7 +5,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 
 /**
- * A unit of the protocol that two nodes speak on an established connection ({@code Link}). One WebSocket message
+ * A unit of the protocol that two nodes speak on an established connection ({@code Link}). One message
  * carries one or more frames. {@code FrameCodec} defines the encoding.
  */
 public sealed interface Frame {

@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
-import java.util.Base64;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -22,13 +21,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates two nodes to each other with the cluster key, a shared secret, and derives the session keys that
  * encrypt their connection. This class only creates and verifies messages; it does no I/O. The <em>dialler</em> is the
- * node that opens the WebSocket connection, and the <em>acceptor</em> is the other node. The cryptography follows the
+ * node that opens the connection, and the <em>acceptor</em> is the other node. The cryptography follows the
  * Noise Protocol Framework; see {@link HandshakeState}. The <em>prologue</em> is unencrypted but authenticated, and
  * names the offered versions, the cluster, both nodes and the dialled address.
  *
  * <pre>
  * dialler                                                              acceptor
- *   greeting (header of the upgrade request): prologue, Noise message 1  →
+ *   greeting: prologue, Noise message 1                                  →
  *   ←  answer: Noise message 2, with the chosen version
  *   confirmation: an empty message, encrypted with the session key       →
  * </pre>
@@ -38,27 +37,26 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Handshake {
 
-    /** The path at which links are accepted, relative to the address that the node announces. */
-    public static final String PATH = "/ha/link";
-
-    public static final String SUBPROTOCOL = "ha.v1";
-
-    /** The HTTP header that carries the greeting. */
-    public static final String HEADER = "Ha-Link-Handshake";
-
-    /** The supported versions of the frame protocol, preferred version first. A change to the handshake needs a new subprotocol. */
+    /** The supported versions of the frame protocol, preferred version first. A change to the handshake needs a new label. */
     @SuppressWarnings("MutablePublicArray") // Internal, and never modified.
     public static final byte[] VERSIONS = {1};
 
     /** The maximum size of an answer or a confirmation, in bytes. */
     public static final int MAX_MESSAGE = 64;
 
-    private static final int MAX_GREETING = 4096;
+    /** The maximum size of a greeting, in bytes. */
+    public static final int MAX_GREETING = 4096;
+
     private static final int MAX_ID = 255;
     private static final int MAX_ADDRESS = 1024;
-    private static final byte[] LABEL = SUBPROTOCOL.getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] LABEL = "ha.v1".getBytes(StandardCharsets.US_ASCII);
 
     private Handshake() {}
+
+    /** Returns the answer to every kind of invalid greeting. The answer is empty, so it reveals nothing to an attacker. */
+    public static ByteBuffer refusal() {
+        return ByteBuffer.allocate(0);
+    }
 
     /** Identifies one incarnation of a node, which is one run from its start to its stop. */
     public record PeerId(String nodeId, String incarnation) {
@@ -82,7 +80,7 @@ public final class Handshake {
             return new Dialler(keys.primary(), cluster, self.get(), target);
         }
 
-        public Acceptor accept(@Nullable String greeting) throws FailedException {
+        public Acceptor accept(ByteBuffer greeting) throws FailedException {
             return Acceptor.verifyGreeting(greeting, keys.all(), cluster, self.get());
         }
     }
@@ -100,8 +98,22 @@ public final class Handshake {
     /** Signals a failed handshake. The message is for the local log and contains no input from the peer. */
     public static class FailedException extends Exception {
 
-        FailedException(String message) {
+        public FailedException(String message) {
             super(message);
+        }
+    }
+
+    /** Signals data that cannot be a handshake message, because of its size. */
+    public static final class OtherProtocolException extends FailedException {
+        public OtherProtocolException() {
+            super("the peer does not use the protocol of links");
+        }
+    }
+
+    /** Signals that the acceptor has answered with the {@link #refusal()}. */
+    public static final class GreetingRefusedException extends FailedException {
+        GreetingRefusedException() {
+            super("the peer refused the handshake; see the peer's log for the reason");
         }
     }
 
@@ -135,7 +147,7 @@ public final class Handshake {
         private final Node target;
         private final HandshakeState noise;
         private final KeyPair ephemeralKeys;
-        private final String greeting;
+        private final byte[] greeting;
 
         /** Starts a handshake in which this node authenticates with {@code key}. */
         public Dialler(byte[] key, String cluster, Node self, Node target) {
@@ -151,19 +163,22 @@ public final class Handshake {
             this.ephemeralKeys = ephemeralKeys;
             this.versions = versions.clone();
             this.target = target;
-            String address = target.uri().toString();
+            String address = target.linkAddress().toString();
             byte[] prologue = prologue(versions, cluster, PeerId.of(self), PeerId.of(target), address);
             this.noise = new HandshakeState(HandshakeState.concat(LABEL, prologue), psk(key));
-            this.greeting = encodeGreeting(prologue, noise.writeFirst(ephemeralKeys, new byte[0]));
+            this.greeting = HandshakeState.concat(prologue, noise.writeFirst(ephemeralKeys, new byte[0]));
         }
 
-        /** Returns the header value for the upgrade request. */
-        public String greeting() {
-            return greeting;
+        /** Returns the first message. */
+        public byte[] greeting() {
+            return greeting.clone();
         }
 
         /** Verifies the acceptor's answer and derives the session keys. */
         public VerifiedAnswer verifyAnswer(ByteBuffer message) throws FailedException {
+            if (!message.hasRemaining()) {
+                throw new GreetingRefusedException();
+            }
             byte[] chosen;
             try {
                 // The payload is one byte: the chosen version.
@@ -214,16 +229,17 @@ public final class Handshake {
         /**
          * Verifies a greeting and returns the accepting side of the handshake.
          *
-         * @param greeting the value of {@link #HEADER}
          * @param keys the keys with which the peer may authenticate
          * @param self this node, with its advertised address
          */
-        static Acceptor verifyGreeting(@Nullable String greeting, List<byte[]> keys, String cluster, Node self)
+        static Acceptor verifyGreeting(ByteBuffer greeting, List<byte[]> keys, String cluster, Node self)
                 throws FailedException {
-            ByteBuffer decoded = decodeGreeting(greeting);
+            if (greeting.remaining() < HandshakeState.OVERHEAD) {
+                throw new OtherProtocolException();
+            }
             byte[] firstMessage = new byte[HandshakeState.OVERHEAD];
-            byte[] prologue = new byte[decoded.remaining() - firstMessage.length];
-            decoded.get(prologue).get(firstMessage);
+            byte[] prologue = new byte[greeting.remaining() - firstMessage.length];
+            greeting.get(prologue).get(firstMessage);
             byte version;
             PeerId sender;
             try {
@@ -251,15 +267,15 @@ public final class Handshake {
                 throw new FailedException("the peer belongs to another cluster");
             }
             if (sender.equals(PeerId.of(self))) {
-                throw new FailedException("this node connected to itself when it dialled " + self.uri()
+                throw new FailedException("this node connected to itself when it dialled " + self.linkAddress()
                         + " to reach another node. Both nodes advertise addresses that lead to this node. Set ha.node.host and "
-                        + "ha.node.port on each node to an address that leads only to that node");
+                        + "ha.link.announced-port on each node to an address that leads only to that node");
             }
             if (!target.equals(PeerId.of(self))) {
                 throw new OtherTargetException();
             }
-            if (!address.equals(self.uri().toString())) {
-                throw new FailedException("the peer dialled an address other than " + self.uri()
+            if (!address.equals(self.linkAddress().toString())) {
+                throw new FailedException("the peer dialled an address other than " + self.linkAddress()
                         + ", and the connection was forwarded to this node. Check whether this node's member record in "
                         + "the coordination store was tampered with");
             }
@@ -329,25 +345,6 @@ public final class Handshake {
         writeString(out, target.incarnation(), MAX_ID);
         writeString(out, address, MAX_ADDRESS);
         return out.toByteArray();
-    }
-
-    public static String encodeGreeting(byte[] prologue, byte[] firstMessage) {
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(HandshakeState.concat(prologue, firstMessage));
-    }
-
-    private static ByteBuffer decodeGreeting(@Nullable String greeting) throws FailedException {
-        if (greeting == null || greeting.length() > MAX_GREETING) {
-            throw new FailedException("the peer sent no greeting");
-        }
-        try {
-            byte[] decoded = Base64.getUrlDecoder().decode(greeting);
-            if (decoded.length >= HandshakeState.OVERHEAD) {
-                return ByteBuffer.wrap(decoded);
-            }
-        } catch (IllegalArgumentException e) {
-            // Not Base64.
-        }
-        throw new FailedException("the peer sent a malformed greeting");
     }
 
     /** Derives the pre-shared key. Noise requires exactly 32 bytes, and a cluster key may be longer. */

@@ -1,0 +1,153 @@
+package org.hatask.internal.link.tcp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
+import org.hatask.internal.link.LinkEndpoint;
+import org.hatask.internal.link.Wire;
+import org.hatask.internal.supervision.GuardedScheduler;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A {@link Wire} over a TCP connection. Each message follows its length, which has two bytes. The loop of the channel
+ * delivers all events to the endpoint.
+ */
+public final class TcpWire extends ByteToMessageDecoder implements Wire {
+
+    private static final Logger log = LoggerFactory.getLogger(TcpWire.class);
+
+    private static final int PREFIX_LENGTH = Short.BYTES;
+
+    /** The longest wait for the peer to close its side. */
+    private static final long LINGER_SECONDS = 1;
+
+    private final SocketChannel socket;
+    private final NioSocketChannel channel;
+    private final LinkEndpoint endpoint;
+    private final boolean usesTls;
+
+    TcpWire(SocketChannel socket, @Nullable SslHandler tls, LinkEndpoint endpoint) {
+        this.socket = socket;
+        this.channel = new NioSocketChannel(socket);
+        this.endpoint = endpoint;
+        this.usesTls = tls != null;
+        if (tls != null) {
+            channel.pipeline().addLast(tls);
+        }
+        channel.pipeline().addLast(this);
+    }
+
+    NioSocketChannel channel() {
+        return channel;
+    }
+
+    @Override
+    public Executor thread() {
+        return channel.eventLoop();
+    }
+
+    @Override
+    public void send(ByteBuffer message, Consumer<@Nullable Throwable> done) {
+        ByteBuffer prefix = ByteBuffer.allocate(PREFIX_LENGTH).putShort(0, (short) message.remaining());
+        if (!usesTls && !channel.eventLoop().inEventLoop()) {
+            // Saves waking the loop. The loop has nothing left to write, because the previous message is done.
+            try {
+                socket.write(new ByteBuffer[] {prefix, message});
+            } catch (IOException e) {
+                done.accept(e);
+                return;
+            }
+        }
+        int remaining = prefix.remaining() + message.remaining();
+        if (remaining == 0) {
+            done.accept(null);
+            return;
+        }
+        ByteBuf rest = channel.alloc().ioBuffer(remaining).writeBytes(prefix).writeBytes(message);
+        channel.writeAndFlush(rest).addListener(written -> done.accept(written.cause()));
+    }
+
+    @Override
+    public void close() {
+        if (channel.eventLoop().isShuttingDown()) {
+            // A loop that has died closes nothing.
+            close(socket);
+        } else if (endpoint.isEstablished() && channel.isActive()) {
+            // Data that arrives at a closed socket resets the connection, which discards the responses in transit.
+            channel.shutdownOutput();
+            channel.eventLoop().schedule(() -> channel.close(), LINGER_SECONDS, TimeUnit.SECONDS);
+        } else {
+            channel.close();
+        }
+    }
+
+    static void close(SocketChannel socket) {
+        try {
+            socket.close();
+        } catch (IOException e) {
+            log.debug("Failed to close a link connection: {}", e.toString());
+        }
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext context) {
+        endpoint.onOpen(this);
+    }
+
+    @Override
+    protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+        if (in.readableBytes() < PREFIX_LENGTH) {
+            return;
+        }
+        int length = in.getUnsignedShort(in.readerIndex());
+        if (!endpoint.onData(length)) {
+            in.skipBytes(in.readableBytes());
+        } else if (in.readableBytes() >= PREFIX_LENGTH + length) {
+            // The JDK decrypts an array faster than direct memory.
+            byte[] message = new byte[length];
+            in.skipBytes(PREFIX_LENGTH).readBytes(message);
+            endpoint.onMessage(ByteBuffer.wrap(message));
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof SslHandshakeCompletionEvent handshake && !handshake.isSuccess()) {
+            // Netty's message may contain the input of the peer.
+            endpoint.onClose(
+                    handshake.cause() instanceof NotSslRecordException
+                            ? new SSLException("the peer does not use TLS")
+                            : handshake.cause());
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable error) {
+        if (!(error instanceof IOException || error.getCause() instanceof SSLException)) {
+            GuardedScheduler.logFailure(error);
+        }
+        endpoint.onClose(error);
+        context.close();
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) throws Exception {
+        super.channelInactive(context);
+        endpoint.onClose(new EOFException());
+    }
+}
