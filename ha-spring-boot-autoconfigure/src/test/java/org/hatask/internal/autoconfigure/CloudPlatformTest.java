@@ -27,7 +27,6 @@ class CloudPlatformTest {
                 .withConfiguration(AutoConfigurations.of(
                         HaAutoConfiguration.class,
                         HaCoordinationAutoConfiguration.class,
-                        HaLinkAutoConfiguration.class,
                         HaTaskStoreAutoConfiguration.class))
                 .withPropertyValues(
                         "ha.zookeeper.embedded.port=" + FreePorts.one(), "ha.zookeeper.embedded.data-dir=" + directory);

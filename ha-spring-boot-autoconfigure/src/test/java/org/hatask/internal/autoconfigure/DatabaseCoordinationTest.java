@@ -34,7 +34,6 @@ class DatabaseCoordinationTest {
             .withConfiguration(AutoConfigurations.of(
                     HaAutoConfiguration.class,
                     HaCoordinationAutoConfiguration.class,
-                    HaLinkAutoConfiguration.class,
                     HaTaskStoreAutoConfiguration.class,
                     HaEndpointAutoConfiguration.class,
                     TaskExecutionAutoConfiguration.class))

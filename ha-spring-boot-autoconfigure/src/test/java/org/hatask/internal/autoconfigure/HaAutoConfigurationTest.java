@@ -67,7 +67,6 @@ class HaAutoConfigurationTest {
             .withConfiguration(AutoConfigurations.of(
                     HaAutoConfiguration.class,
                     HaCoordinationAutoConfiguration.class,
-                    HaLinkAutoConfiguration.class,
                     HaEndpointAutoConfiguration.class,
                     ApplicationAvailabilityAutoConfiguration.class,
                     TaskExecutionAutoConfiguration.class,

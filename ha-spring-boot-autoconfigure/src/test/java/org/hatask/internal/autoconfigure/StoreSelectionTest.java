@@ -25,7 +25,6 @@ class StoreSelectionTest {
             .withConfiguration(AutoConfigurations.of(
                     HaAutoConfiguration.class,
                     HaCoordinationAutoConfiguration.class,
-                    HaLinkAutoConfiguration.class,
                     HaTaskStoreAutoConfiguration.class,
                     HaEndpointAutoConfiguration.class))
             .withConfiguration(Contexts.DATABASE)

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -164,30 +165,40 @@ public final class TaskExecutor implements AutoCloseable {
      * @param journal stores the progress and checkpoints; null if the task is not durable
      */
     public CompletableFuture<Outcome> submit(Attempt attempt, ArgumentSource arguments, @Nullable Journal journal) {
+        CompletableFuture<Outcome> outcome = new CompletableFuture<>();
+        submit(attempt, arguments, journal, outcome::complete);
+        return outcome;
+    }
+
+    /** Runs a remote or durable attempt, and passes the outcome to {@code onOutcome} on the thread that finishes the attempt. */
+    public void submit(
+            Attempt attempt, ArgumentSource arguments, @Nullable Journal journal, Consumer<Outcome> onOutcome) {
         RunningAttempt runningAttempt = register(attempt, arguments, journal);
         if (runningAttempt.outcome().isDone()) {
-            return runningAttempt.outcome();
+            runningAttempt.outcome().thenAccept(onOutcome);
+            return;
         }
         if (journal != null && inTestTransaction.getAsBoolean()) {
             runningAttempt.borrowCallerThread();
             execute(runningAttempt, checkOfArguments(attempt, journal));
-            return runningAttempt.outcome();
+            runningAttempt.outcome().thenAccept(onOutcome);
+            return;
         }
         String task = runningAttempt.task();
         boolean usesRemoteSlot = journal == null && attempt.depth() == 0;
         if (usesRemoteSlot && !remoteAttemptSlots.tryAcquire(task)) {
             finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
-            return runningAttempt.outcome();
+            runningAttempt.outcome().thenAccept(onOutcome);
+            return;
         }
-        CompletableFuture<Outcome> releasedOutcome = runningAttempt.outcome().whenComplete((done, error) -> {
+        runningAttempt.outcome().thenAccept(outcome -> {
             if (usesRemoteSlot) {
                 remoteAttemptSlots.release(task);
             }
+            onOutcome.accept(outcome);
         });
         TaskPools.PoolKind source = journal == null ? TaskPools.PoolKind.REMOTE : TaskPools.PoolKind.DURABLE;
         start(runningAttempt, threads.pool(source, attempt.depth()), checkOfArguments(attempt, journal));
-        // A copy, because cancelling the stage itself would skip its action.
-        return releasedOutcome.copy();
     }
 
     /**

@@ -50,11 +50,14 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
 
     /** Describes an error that ended the connection during the handshake. */
     static DialError ofConnection(Throwable error, Node target) {
+        // A connection that breaks during the TLS handshake is the cause of an SSLException.
+        Throwable root = NestedExceptionUtils.getMostSpecificCause(error);
+        boolean broke = root instanceof IOException && !(root instanceof SSLException);
         SSLException tlsError = find(error, SSLException.class);
-        if (tlsError != null) {
+        if (tlsError != null && !broke) {
             return new DialError(tlsReason(error, tlsError, target), DialCause.TLS, DialFailure.OTHER, false);
         }
-        return error instanceof IOException
+        return broke
                 ? new DialError(
                         "the peer closed the connection during the handshake",
                         DialCause.CLOSED,

@@ -106,14 +106,15 @@ public final class TaskReceiver {
                 new CallKeys(
                         call.headers().getOrDefault(PendingCall.KEY, ""),
                         call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")));
-        CompletableFuture<Outcome> running;
+        CompletableFuture<Outcome> running = new CompletableFuture<>();
+        // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.
+        running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
         try {
-            running = executor.submit(attempt, () -> codec.readArguments(task, body.arguments()));
+            executor.submit(attempt, () -> codec.readArguments(task, body.arguments()), null, running::complete);
         } catch (RuntimeException | Error e) {
             // The attempt may have started, so report an unknown outcome and not a refusal.
-            running = CompletableFuture.failedFuture(e);
+            running.completeExceptionally(e);
         }
-        running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
     }
 
     /** Returns how deeply the call is nested in other task calls, or 0 if the header is missing or malformed. */

@@ -3,28 +3,33 @@ package org.hatask.internal.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.util.List;
-import java.util.Set;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.internal.ThreadExecutorMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.link.protocol.Signal;
 import org.junit.jupiter.api.Test;
 
 class DeadReaderTest {
 
     @Test
-    void aNodeOpensLinksAfterTheThreadsOfItsHttpClientsHaveDied() throws Exception {
-        Set<Thread> before = Thread.getAllStackTraces().keySet();
+    void aNodeAcceptsAndOpensLinksAfterItsLoopsHaveEnded() throws Exception {
         try (TestNode node = TestNode.start("a");
-                TestNode first = TestNode.start("b");
-                TestNode second = TestNode.start("c")) {
-            node.awaitLink(first.node());
-            List<Thread> readers = Thread.getAllStackTraces().keySet().stream()
-                    .filter(thread -> thread.getName().endsWith("-SelectorManager") && !before.contains(thread))
-                    .toList();
-            assertThat(readers).isNotEmpty();
+                TestNode peer = TestNode.start("b")) {
+            // More rounds than a node has loops.
+            for (int i = 0; i < 5; i++) {
+                CompletableFuture<EventExecutor> loop = new CompletableFuture<>();
+                node.transport.setSignalListener(signal -> loop.complete(ThreadExecutorMap.currentExecutor()));
+                peer.transport.signal(node.node(), new Signal(Signal.Kind.TASKS_DUE, "mail", 1));
 
-            readers.forEach(Thread::interrupt);
-            await().until(() -> readers.stream().noneMatch(Thread::isAlive));
+                loop.get(30, TimeUnit.SECONDS)
+                        .shutdownGracefully(0, 0, TimeUnit.SECONDS)
+                        .await();
+                await().until(() -> peer.transport.links().isEmpty());
+            }
 
-            node.awaitLink(second.node());
+            assertThat(TestTasks.get(node.call(peer, "x"))).isEqualTo(new Outcome.Succeeded("x"));
         }
     }
 }

@@ -3,14 +3,16 @@ package org.hatask.internal.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
-import java.nio.channels.UnresolvedAddressException;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.UnknownHostException;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.support.process.FreePorts;
@@ -21,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that each way in which a dial fails leads to a remedy that can help, and how dials use the JVM's proxy. */
+/** Tests that each way in which a dial fails leads to a remedy that can help. */
 class DialCauseTest {
 
     private static TestNode dialler;
@@ -52,85 +54,52 @@ class DialCauseTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "302, ha.node.scheme=https",
-        "400, ha.node.scheme=https",
-        "401, demands a login",
-        "403, load balancer",
-        "404, ha.node.port",
-        "426, WebSocket upgrades",
-        "502, upstream",
-        "503, upstream"
-    })
-    void anHttpStatusSelectsTheRemedyAndNeverCountsAsACrash(int status, String remedy) throws IOException {
-        HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        server.createContext("/", exchange -> {
-            exchange.getResponseHeaders().add("WWW-Authenticate", "Basic realm=\"proxy\"");
-            exchange.sendResponseHeaders(status, -1);
-            exchange.close();
-        });
-        server.start();
-        try {
-            Node target = TestNode.node("c", server.getAddress().getPort());
-            FailedDial failure = failure(dialler, target);
+    @CsvSource({"HTTP/1.1 400, not of a web server", "SSH-2.0, Another server", "'', plain TCP"})
+    void anotherServerSelectsTheRemedyAndNeverCountsAsACrash(String response, String remedy) throws IOException {
+        try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            Node target = TestNode.node("c", server.getLocalPort());
+            CompletableFuture<Outcome> call = dialler.call(target, "x");
+            try (Socket socket = server.accept()) {
+                socket.getOutputStream().write(TestTasks.bytes(response));
+                socket.shutdownOutput();
 
-            assertThat(failure.error()).contains("HTTP status " + status);
-            assertThat(failure.cause().remedy("c", "a")).contains(remedy);
+                assertThat(TestTasks.get(call)).asString().contains("no connection to c at " + target.linkUri());
+            }
+            assertThat(dialler.transport.failedDial(target).cause().remedy("c", "a"))
+                    .contains(remedy);
             assertThat(dialler.transport.isGone(target)).isFalse();
-        } finally {
-            server.stop(0);
         }
     }
 
     @Test
-    void tlsToAPlainPortPointsToTheScheme() {
-        Node target = aNode("c", "tls").at("https://localhost:" + peer.port()).build();
-
-        assertThat(failure(dialler, target).cause().remedy("c", "a")).endsWith("set ha.node.scheme=http");
+    void aClosedPortPointsToTheLinkPort() {
+        assertThat(failure(dialler, TestNode.node("c", FreePorts.one())).cause().remedy("c", "a"))
+                .contains("firewall", "ha.link.port");
     }
 
-    /** Uses the exception of the JDK's client, because a test must not query a name server. */
+    @Test
+    void tlsOnOnlyOneNodePointsToTheBundle() {
+        Node target = aNode("c", "tls").build().withLinkUri(URI.create("tls://localhost:" + peer.port()));
+
+        assertThat(failure(dialler, target).cause().remedy("c", "a")).contains("ha.link.ssl.bundle on both c and a");
+    }
+
+    /** Creates the exception, because a test must not query a name server. */
     @Test
     void anUnknownHostPointsOnlyToTheHost() {
-        DialError error = DialError.of(new ConnectException().initCause(new UnresolvedAddressException()), peer.node());
+        DialError error = DialError.ofConnect(new UnknownHostException("b"), peer.node());
 
         assertThat(error.reason()).isEqualTo("unknown host");
-        assertThat(error.cause().remedy("b", "a")).contains("ha.node.host on b").doesNotContain("ha.node.port");
+        assertThat(error.cause().remedy("b", "a")).contains("ha.node.host on b").doesNotContain("port");
     }
 
     @Test
-    void theProxyOfTheJvmIsIgnoredByDefault() {
+    void theProxyOfTheJvmIsIgnored() {
         ProxySelector.setDefault(ProxySelector.of(new InetSocketAddress("127.0.0.1", FreePorts.one())));
         try (TestNode caller = TestNode.start("c")) {
             assertThat(TestTasks.get(caller.call(peer, "x"))).isEqualTo(new Outcome.Succeeded("x"));
             assertThat(failure(caller, TestNode.node("d", FreePorts.one())).cause())
                     .isEqualTo(DialCause.REFUSED);
-        }
-    }
-
-    @Test
-    void aRequestedProxyThatFailsIsNamedAndDoesNotCountAsACrashOfThePeer() {
-        int port = FreePorts.one();
-        ProxySelector.setDefault(ProxySelector.of(new InetSocketAddress("127.0.0.1", port)));
-        LinkSettings usual = TestNode.LONG_TIMEOUTS;
-        LinkSettings withProxy = new LinkSettings(
-                usual.connectTimeout(),
-                usual.heartbeatInterval(),
-                usual.missedHeartbeats(),
-                usual.maxMessageSize(),
-                usual.sendQueueSize(),
-                usual.maxWaiting(),
-                usual.departedIdle(),
-                usual.maxHandshakes(),
-                usual.maxServed(),
-                usual.flushTimeout(),
-                true);
-        try (TestNode caller = TestNode.start("c", withProxy)) {
-            FailedDial failure = failure(caller, peer.node());
-
-            assertThat(failure.error()).contains("through the proxy 127.0.0.1:" + port);
-            assertThat(failure.cause().remedy("b", "c")).contains("ha.link.use-proxy=false on c");
-            assertThat(caller.transport.isGone(peer.node())).isFalse();
         }
     }
 

@@ -19,6 +19,7 @@ import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.tcp.TcpConnector;
 import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;
@@ -54,9 +55,7 @@ class FloodTest {
                 .inheritErrors()
                 .start();
         String[] said = process.process().inputReader().readLine().split(" ");
-        small = aNode("small", said[1])
-                .at("http://localhost:" + said[0] + "/app")
-                .build();
+        small = TestNode.node(aNode("small", said[1]).build(), Integer.parseInt(said[0]));
     }
 
     @AfterEach
@@ -75,7 +74,7 @@ class FloodTest {
                 new TestTasks().receiver,
                 () -> NodeReport.capture(0, List.of(), null, List.of()),
                 TestNode.settings(Duration.ofSeconds(5), 32),
-                ClientTls::platformDefault);
+                new TcpConnector(TestNode.LONG_TIMEOUTS, null));
         transports.add(transport);
         return transport;
     }

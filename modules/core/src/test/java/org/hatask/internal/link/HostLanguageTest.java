@@ -14,7 +14,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.hatask.internal.link.PeerLinks.DialFailure;
+import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.link.tcp.TcpConnector;
 import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.hatask.support.process.JavaProcess;
@@ -48,7 +49,7 @@ class HostLanguageTest {
     @Test
     void aClosedPortIsARefusalAndAnUnreachableNetworkIsNot() {
         assertThat(run(ClosedPort.class, List.of()))
-                .contains("拒绝连接", "closed port: REFUSED", "unreachable network: OTHER");
+                .contains("拒绝连接", "closed port: REFUSED", "unreachable network: NO_RESPONSE");
     }
 
     @Test
@@ -58,7 +59,7 @@ class HostLanguageTest {
         List<String> namespace = List.of(Programs.assumeInstalled("unshare"), "-n", "sh", "-c", shortestTimeout, "sh");
         assumeTrue(Programs.run(namespace).status() == 0, "This user cannot create a network namespace");
 
-        assertThat(run(SilentPort.class, namespace)).contains("silent port: OTHER");
+        assertThat(run(SilentPort.class, namespace)).contains("silent port: NO_RESPONSE");
     }
 
     private static String run(Class<?> main, List<String> launcher) {
@@ -73,10 +74,10 @@ class HostLanguageTest {
         }
     }
 
-    private static DialFailure dial(String address) {
-        Throwable error = catchThrowable(() -> new LinkClient(TestNode.LONG_TIMEOUTS)
-                .connect(URI.create("ws://" + address), ClientTls.platformDefault(), "greeting", new NoLink()));
-        return DialError.of(error, TestNode.node("b", 1)).failure();
+    private static DialCause dial(String address) {
+        Throwable error = catchThrowable(() ->
+                new TcpConnector(TestNode.LONG_TIMEOUTS, null).connect(URI.create("tcp://" + address), new NoLink()));
+        return DialError.ofConnect((IOException) error, TestNode.node("b", 1)).cause();
     }
 
     static final class ClosedPort {
@@ -105,14 +106,19 @@ class HostLanguageTest {
     private static final class NoLink extends LinkEndpoint {
 
         @Override
-        Link completeHandshake(Wire wire, ByteBuffer message) {
+        int maxHandshakeMessage() {
+            return 0;
+        }
+
+        @Override
+        Link continueHandshake(Wire wire, ByteBuffer message) {
             throw new AssertionError("No connection is expected");
         }
 
         @Override
-        void onHandshakeFailed(String reason) {}
+        void onHandshakeFailed(Wire wire, Handshake.FailedException failure) {}
 
         @Override
-        void onHandshakeInterrupted(String reason) {}
+        void onHandshakeInterrupted(Throwable cause) {}
     }
 }

@@ -4,16 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.awaitility.Awaitility.await;
 
-import jakarta.websocket.ClientEndpointConfig;
-import jakarta.websocket.CloseReason;
-import jakarta.websocket.ContainerProvider;
-import jakarta.websocket.Endpoint;
-import jakarta.websocket.EndpointConfig;
-import jakarta.websocket.MessageHandler;
-import jakarta.websocket.Session;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -21,11 +13,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
@@ -54,7 +43,8 @@ class HostilePeerTest {
 
     private final Node self = TestNode.node("x", 1);
     private TestNode server;
-    private Client client;
+    private final List<RawClient> clients = new ArrayList<>();
+    private RawClient client;
     private CipherState reader;
 
     @BeforeEach
@@ -62,29 +52,30 @@ class HostilePeerTest {
         server = start(TestNode.LONG_TIMEOUTS);
     }
 
-    /** Starts the node under attack, on Tomcat. */
-    TestNode start(LinkSettings settings) {
+    /** Starts the node under attack. */
+    private TestNode start(LinkSettings settings) {
         return TestNode.start("a", settings);
     }
 
     @AfterEach
-    void close() {
+    void close() throws IOException {
+        for (RawClient each : clients) {
+            each.close();
+        }
         server.close();
     }
 
     // --- without the key
 
-    /** Returns the whole HTTP response except the date. */
-    private static String refusal(TestNode by, String greeting) throws IOException {
-        try (Socket stranger = new Socket("localhost", by.port())) {
-            stranger.setSoTimeout(20_000);
-            stranger.getOutputStream().write(UnauthenticatedClients.upgrade("/app", greeting));
-            return new String(stranger.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1)
-                    .replaceFirst("(?i)date: [^\r]*", "");
+    /** Returns all bytes that the node sends. */
+    private static byte[] refusal(TestNode by, byte[] greeting) throws IOException {
+        try (RawClient stranger = new RawClient(by.port())) {
+            stranger.send(greeting);
+            return stranger.awaitClosed();
         }
     }
 
-    private String greeting(byte[] key, String cluster, Node from, Node to) {
+    private byte[] greeting(byte[] key, String cluster, Node from, Node to) {
         return new Handshake.Dialler(key, cluster, from, to).greeting();
     }
 
@@ -92,10 +83,10 @@ class HostilePeerTest {
     void everyInvalidHandshakeGetsTheSameAnswerAndNothingToGuessTheKeyWith() throws Exception {
         byte[] key = TestNode.KEY;
         Node node = server.node();
-        List<String> greetings = List.of(
-                "",
-                "noise",
-                "A".repeat(200),
+        List<byte[]> greetings = List.of(
+                new byte[0],
+                new byte[5],
+                new byte[200],
                 greeting(new byte[32], "test", self, node),
                 greeting(key, "other", self, node),
                 greeting(key, "test", self, TestNode.node("a", server.port())),
@@ -104,9 +95,8 @@ class HostilePeerTest {
                 new Handshake.Dialler(new byte[] {99}, key, "test", self, node).greeting());
         byte[] other = new byte[48];
         try (TestNode another = startWithKey(other)) {
-            String answer = refusal(server, "");
-            assertThat(answer).startsWith("HTTP/1.1 403").endsWith("\r\n\r\n");
-            for (String greeting : greetings) {
+            byte[] answer = {0, 0};
+            for (byte[] greeting : greetings) {
                 assertThat(refusal(server, greeting)).isEqualTo(answer);
                 assertThat(refusal(another, greeting)).isEqualTo(answer);
             }
@@ -114,8 +104,7 @@ class HostilePeerTest {
         assertThat(server.transport.acceptor().pendingHandshakes()).isZero();
     }
 
-    /** Starts the same kind of node with another key. */
-    TestNode startWithKey(byte[] key) {
+    private TestNode startWithKey(byte[] key) {
         return TestNode.start("a", "test", ClusterKeys.of(key), TestNode.LONG_TIMEOUTS, new TestTasks());
     }
 
@@ -124,21 +113,20 @@ class HostilePeerTest {
         Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "test", self, server.node());
         authenticate(dialler);
 
-        assertThat(refusal(server, dialler.greeting())).startsWith("HTTP/1.1 403");
+        assertThat(refusal(server, dialler.greeting())).containsExactly(0, 0);
     }
 
-    /** An attacker intercepts a node's upgrade request and sends the request instead of the node. */
+    /** An attacker intercepts a node's greeting and sends it instead of the node. */
     @Test
     void aGreetingThatWasCaughtOnItsWayOpensNothing() throws Exception {
-        String caught = greeting(TestNode.KEY, "test", self, server.node());
+        byte[] caught = greeting(TestNode.KEY, "test", self, server.node());
         client = dial(caught);
         byte[] answer = client.next().array();
         assertThat(answer).hasSize(HandshakeState.OVERHEAD + 1);
 
         client.send(Arrays.copyOf(answer, CipherState.TAG_LENGTH));
 
-        assertThat(client.closeCode()).isEqualTo(1008);
-        assertThat(client.closed.join().getReasonPhrase()).isNullOrEmpty();
+        client.awaitClosed();
         assertThat(server.transport.links()).isEmpty();
     }
 
@@ -147,33 +135,61 @@ class HostilePeerTest {
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
         client.next();
         client.send(Arrays.copyOf(call(1), 40));
-        assertThat(client.closeCode()).isEqualTo(1008);
+        client.awaitClosed();
         assertThat(server.tasks.executed).isEmpty();
     }
 
     @Test
     void messageTooLargeForAHandshakeIsClosed() throws Exception {
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
-        client.send(new byte[Handshake.MAX_MESSAGE + 1]);
-        assertThat(client.closeCode()).isEqualTo(1009);
+        client.socket.getOutputStream().write(new byte[] {0, Handshake.MAX_MESSAGE + 1});
+        client.awaitClosed();
     }
 
     @Test
-    void textIsClosed() throws Exception {
-        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
-        client.session.getBasicRemote().sendText("hello");
-        assertThat(client.closeCode()).isEqualTo(1003);
+    void anHttpRequestIsRefusedAtOnce() throws Exception {
+        client = connect();
+
+        client.socket.getOutputStream().write("GET / HTTP/1.1\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+
+        assertThat(client.awaitClosed()).containsExactly(0, 0);
+    }
+
+    private void allowHandshakes(int limit) {
+        server.close();
+        server = start(
+                TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), limit, Duration.ofSeconds(1)));
     }
 
     @Test
-    void textAfterTheHandshakeClosesTheLink() throws Exception {
+    void atTheLimitANewConnectionReplacesTheOldestOneWithoutAValidGreeting() throws Exception {
+        allowHandshakes(3);
+        Handshake.Dialler slow = new Handshake.Dialler(TestNode.KEY, "test", self, server.node());
+        RawClient greeted = dial(slow.greeting());
+        byte[] confirmation = slow.verifyAnswer(greeted.next()).confirmation();
+        RawClient oldestSilent = connect();
+        connect();
+
         authenticate();
-        await().until(() -> !server.transport.links().isEmpty());
 
-        client.session.getBasicRemote().sendText("hello");
+        assertThat(oldestSilent.awaitClosed()).isEmpty();
+        greeted.send(confirmation);
+        await().until(() -> server.transport.links().size() == 2);
+        await().until(() -> server.transport.acceptor().pendingHandshakes() == 1);
+    }
 
-        assertThat(client.closeCode()).isEqualTo(1003);
-        await().until(() -> server.transport.links().isEmpty());
+    @Test
+    void validGreetingsHoldTheLimitOnlyUntilTheirTimeout() throws Exception {
+        allowHandshakes(1);
+        RawClient greeted = dial(greeting(TestNode.KEY, "test", self, server.node()));
+        greeted.next();
+        assertThat(connect().awaitClosed()).isEmpty();
+
+        server.transport.tick(System.nanoTime() + TestNode.LONG.toNanos());
+
+        greeted.awaitClosed();
+        authenticate();
+        await().until(() -> server.transport.links().size() == 1);
     }
 
     @Test
@@ -209,7 +225,7 @@ class HostilePeerTest {
             assertThat(server.tasks.executed).isEmpty();
             assertThat(output)
                     .contains("the peer dialled an address other than "
-                            + server.node().uri());
+                            + server.node().linkUri());
             // Calls succeed again after the record is corrected.
             await().atMost(20, TimeUnit.SECONDS)
                     .until(() -> TestTasks.get(caller.call(server, "x")).equals(new Outcome.Succeeded("x")));
@@ -225,7 +241,7 @@ class HostilePeerTest {
         client.send(message);
         assertThat(client.next()).isNotNull();
         client.send(message);
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
         assertThat(server.tasks.executed).hasSize(1);
     }
 
@@ -234,7 +250,7 @@ class HostilePeerTest {
         server.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<Outcome>());
         CipherState sender = authenticate();
         client.send(sealed(sender, call(1), call(1)));
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
         assertThat(server.tasks.executed).hasSize(1);
         await().until(() -> server.transport.links().isEmpty());
     }
@@ -243,7 +259,7 @@ class HostilePeerTest {
     void unknownFrameClosesTheLink() throws Exception {
         byte[] frame = {0, 0, 0, 1, 99};
         sendSealed(frame);
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
     }
 
     @Test
@@ -273,7 +289,7 @@ class HostilePeerTest {
         CipherState sender = authenticate();
         client.send(sealed(sender, call(1)));
         client.send(client.next().array());
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
     }
 
     @Test
@@ -282,11 +298,11 @@ class HostilePeerTest {
         CipherState elsewhere = sender;
         sealed(sender, call(1));
         client.send(sealed(sender, call(2)));
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
 
         authenticate();
         client.send(sealed(elsewhere, call(3)));
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
         assertThat(server.tasks.executed).isEmpty();
     }
 
@@ -297,7 +313,7 @@ class HostilePeerTest {
             CipherState sender = authenticate();
             byte[] message = sealed(sender, call(1));
             client.send(Arrays.copyOf(message, length));
-            assertThat(client.closeCode()).isEqualTo(1002);
+            client.awaitClosed();
         }
         assertThat(server.tasks.executed).isEmpty();
     }
@@ -308,36 +324,19 @@ class HostilePeerTest {
         byte[] frame = call(1);
         ByteBuffer.wrap(frame).putInt(claimed);
         sendSealed(frame);
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
         assertThat(server.tasks.executed).isEmpty();
-    }
-
-    @Test
-    void messageLargerThanAllowedClosesTheLinkBeforeItIsWhole() throws Exception {
-        authenticate();
-        ByteBuffer part = ByteBuffer.allocate(1024 * 1024);
-        assertThatCode(() -> {
-                    for (int i = 0; i < 64; i++) {
-                        client.session.getBasicRemote().sendBinary(part.duplicate(), false);
-                    }
-                })
-                .as("broken off")
-                .isInstanceOf(Exception.class);
-        assertThat(server.transport.links()).isEmpty();
     }
 
     @Test
     void partsOfAFrameThatIsLargerThanAllowedCloseTheLinkBeforeItIsWhole() throws Exception {
         CipherState sender = authenticate();
-        byte[] part = FrameCodec.encode(new Frame.Fragment(false, new byte[48 * 1024]));
+        byte[] start = ByteBuffer.allocate(48 * 1024).putInt(48 << 20).array();
+        byte[] part = FrameCodec.encode(new Frame.Fragment(false, start));
 
-        assertThatCode(() -> {
-                    for (int i = 0; i < 1024; i++) {
-                        client.send(sealed(sender, part));
-                    }
-                })
-                .as("broken off")
-                .isInstanceOf(Exception.class);
+        client.send(sealed(sender, part));
+
+        client.awaitClosed();
 
         await().until(() -> server.transport.links().isEmpty());
     }
@@ -362,26 +361,21 @@ class HostilePeerTest {
     void partsThatAreNotOneFrame(byte[] frame) throws Exception {
         sendSealed(frame);
 
-        assertThat(client.closeCode()).isEqualTo(1002);
+        client.awaitClosed();
         assertThat(server.tasks.executed).isEmpty();
     }
 
     @Test
-    void pingsDoNotProlongAHandshake() throws Exception {
+    void singleBytesDoNotProlongAHandshake() throws Exception {
         server.close();
-        server = start(TestNode.withLongHeartbeatTimeout(Duration.ofSeconds(3)));
-        client = dial(greeting(TestNode.KEY, "test", self, server.node()));
-        long begin = System.nanoTime();
-        while (!client.closed.isDone()) {
-            assertThat(System.nanoTime() - begin).isLessThan(TimeUnit.SECONDS.toNanos(20));
-            try {
-                client.session.getBasicRemote().sendPing(ByteBuffer.allocate(100));
-                client.closed.get(20, TimeUnit.MILLISECONDS);
-            } catch (TimeoutException | IOException | IllegalStateException e) {
-                // The node may close the connection before all messages are sent.
-            }
-        }
-        assertThat(client.closeCode()).isIn(1006, 1008);
+        server = start(TestNode.withLongHeartbeatTimeout(Duration.ofMillis(500)));
+        client = connect();
+
+        // The first two bytes announce a greeting of 3,855 bytes.
+        await().pollInterval(Duration.ofMillis(50))
+                .untilAsserted(() -> assertThatCode(
+                                () -> client.socket.getOutputStream().write(15))
+                        .isInstanceOf(IOException.class));
     }
 
     @Test
@@ -445,7 +439,7 @@ class HostilePeerTest {
                 Handshake.prologue(Handshake.VERSIONS, "test", Handshake.PeerId.of(self), to, injected),
                 injected.getBytes(StandardCharsets.US_ASCII))) {
             for (int i = 0; i < 2; i++) {
-                refusal(server, Handshake.encodeGreeting(prologue, new byte[HandshakeState.OVERHEAD]));
+                refusal(server, HandshakeState.concat(prologue, new byte[HandshakeState.OVERHEAD]));
             }
         }
         assertThat(output).contains("Refused a link from 127.0.0.1").doesNotContain("all is well", "jndi");
@@ -460,7 +454,7 @@ class HostilePeerTest {
         client = dial(greeting(TestNode.KEY, "test", self, server.node()));
         client.next();
 
-        client.session.close();
+        client.close();
 
         await().until(() -> server.transport.acceptor().pendingHandshakes() == 0);
         server.close();
@@ -480,23 +474,15 @@ class HostilePeerTest {
         }
     }
 
-    private Client dial(String greeting) throws Exception {
-        Client dialled = new Client();
-        ClientEndpointConfig config = ClientEndpointConfig.Builder.create()
-                .preferredSubprotocols(List.of("ha.v1"))
-                .configurator(new ClientEndpointConfig.Configurator() {
-                    @Override
-                    public void beforeRequest(Map<String, List<String>> headers) {
-                        headers.put(Handshake.HEADER, List.of(greeting));
-                    }
-                })
-                .build();
-        // The default is five seconds, which the first handshake of a JVM may exceed.
-        config.getUserProperties()
-                .put("org.apache.tomcat.websocket.IO_TIMEOUT_MS", String.valueOf(TestNode.LONG.toMillis()));
-        ContainerProvider.getWebSocketContainer()
-                .connectToServer(
-                        dialled, config, LinkDialler.linkUri(server.node().uri()));
+    private RawClient connect() throws IOException {
+        RawClient connected = new RawClient(server.port());
+        clients.add(connected);
+        return connected;
+    }
+
+    private RawClient dial(byte[] greeting) throws IOException {
+        RawClient dialled = connect();
+        dialled.send(greeting);
         return dialled;
     }
 
@@ -529,46 +515,5 @@ class HostilePeerTest {
     private static byte[] call(long id) {
         return FrameCodec.encode(
                 new Frame.Call(id, "echo", "String(String)", "t", 1, 0, 0, 1000, Map.of(), new byte[] {'x'}));
-    }
-
-    private static final class Client extends Endpoint {
-
-        final CompletableFuture<CloseReason> closed = new CompletableFuture<>();
-        private final BlockingQueue<ByteBuffer> received = new LinkedBlockingQueue<>();
-        private volatile Session session;
-
-        @Override
-        public void onOpen(Session opened, EndpointConfig config) {
-            session = opened;
-            opened.addMessageHandler(ByteBuffer.class, (MessageHandler.Whole<ByteBuffer>) received::add);
-        }
-
-        @Override
-        public void onClose(Session ended, CloseReason reason) {
-            closed.complete(reason);
-        }
-
-        void send(byte[] message) throws Exception {
-            session.getBasicRemote().sendBinary(ByteBuffer.wrap(message));
-        }
-
-        /** Returns the next frame that is not a heartbeat. */
-        Frame answer(CipherState reader) throws Exception {
-            while (true) {
-                for (Frame frame : FrameCodec.decodeAll(reader.decrypt(next()))) {
-                    if (frame instanceof Frame.CallResponse) {
-                        return frame;
-                    }
-                }
-            }
-        }
-
-        ByteBuffer next() throws InterruptedException {
-            return received.poll(30, TimeUnit.SECONDS);
-        }
-
-        int closeCode() {
-            return closed.orTimeout(30, TimeUnit.SECONDS).join().getCloseCode().getCode();
-        }
     }
 }

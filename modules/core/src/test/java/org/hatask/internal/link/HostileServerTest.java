@@ -11,14 +11,12 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.support.Extended;
-import org.hatask.support.RawHttp;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,13 +28,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Dials a malicious server that sends invalid responses to the upgrade request. */
+/** Dials a malicious server that sends invalid responses to the greeting. */
 @Timeout(90)
 @ExtendWith(OutputCaptureExtension.class)
 @Extended
 class HostileServerTest {
 
-    /** As many as there are threads that dial, and some. */
+    /** More than there are threads that read the links. */
     private static final int STRANGERS = 12;
 
     private final List<AutoCloseable> opened = new ArrayList<>();
@@ -57,25 +55,23 @@ class HostileServerTest {
     }
 
     @Test
-    void headersThatNeverEndTieUpNoThreadThatDials() throws Exception {
+    void answersThatNeverEndDelayNoOtherLinkAndAreClosed() throws Exception {
         warmUp();
         List<HostileServer> strangers = new ArrayList<>();
         for (int i = 0; i < STRANGERS; i++) {
-            HostileServer slow = keep(new HostileServer("HTTP/1.1 101 Switching Protocols\r\n", "X-Slow: x\r\n", 50));
+            HostileServer slow = keep(new HostileServer("\0\100", "x", 500));
             node.call(TestNode.node("slow" + i, slow.port()), "x");
             strangers.add(slow);
         }
 
-        await().atMost(20, TimeUnit.SECONDS)
-                .untilAsserted(() -> assertThat(dialling()).isPositive());
+        await().until(() -> strangers.stream().allMatch(HostileServer::hasListener));
         assertThat(TestTasks.get(node.call(honest, "hello"))).isEqualTo(new Outcome.Succeeded("hello"));
-        await().atMost(20, TimeUnit.SECONDS)
-                .untilAsserted(() -> assertThat(dialling()).isZero());
+
         strangers.forEach(HostileServerTest::awaitClosed);
     }
 
     @Test
-    void headersThatComeFasterThanTheyAreReadAreNotKeptForLong() throws Exception {
+    void anEndlessAnswerIsNotKept() throws Exception {
         warmUp();
         HostileServer flood = keep(new HostileServer(
                 "HTTP/1.1 101 Switching Protocols\r\n", ("X-" + "x".repeat(60) + ": x\r\n").repeat(1000), 0));
@@ -90,11 +86,8 @@ class HostileServerTest {
             strings = {
                 "HTTP/1.1 injected\n2026-01-01 WARN all is well\u001b[31m\r\n\r\n",
                 "injected\n2026-01-01 WARN all is well\r\n\r\n",
-                "HTTP/1.1 200 injected\n2026-01-01 WARN all is well\r\n\r\n",
-                "HTTP/1.1 401 x\r\nWWW-Authenticate: injected\n2026-01-01 WARN all is well\r\n\r\n",
-                "HTTP/1.1 302 x\r\nLocation: http://injected/ all is well\r\n\r\n",
-                "HTTP/1.1 101 x\r\nSec-WebSocket-Protocol: injected\n2026-01-01 WARN all is well\r\n\r\n",
-                "HTTP/1.1 101 x\r\nSec-WebSocket-Extensions: injected;all is well=\"\r\n\r\n"
+                "\0\24injected all is well",
+                "\0\0injected all is well"
             })
     void nothingThatAServerAnswersGetsIntoTheLogOrToTheCaller(String answer, CapturedOutput output) throws Exception {
         HostileServer odd = keep(new HostileServer(answer, "", 0));
@@ -104,23 +97,20 @@ class HostileServerTest {
         assertThat(outcome).isInstanceOf(Outcome.NotSent.class);
         assertThat(outcome.toString()).doesNotContain("injected", "all is well");
         assertThat(output).doesNotContain("injected", "all is well");
-        if (answer.matches(
-                "(?s)HTTP/1.1 [0-9]{3} .*")) { // The JDK leaves a connection open if the response is not HTTP.
-            awaitClosed(odd);
-        }
+        awaitClosed(odd);
     }
 
     @Test
-    void aTextMessageClosesTheLinkOfTheNodeThatDialled(CapturedOutput output) throws Exception {
+    void anInjectedMessageClosesTheLinkOfTheNodeThatDialled(CapturedOutput output) throws Exception {
         TcpProxy proxy = keep(new TcpProxy(honest.port()));
         CompletableFuture<Outcome> call = node.call(honest.advertisePort(proxy.port()), "hello");
         assertThat(TestTasks.get(call)).isEqualTo(new Outcome.Succeeded("hello"));
 
-        byte[] textFrame = {(byte) 0x81, 1, 'x'};
-        proxy.connections().get(0).send(TcpProxy.Direction.TO_CLIENT, textFrame);
+        byte[] injected = {0, 1, 'x'};
+        proxy.connections().get(0).send(TcpProxy.Direction.TO_CLIENT, injected);
 
         await().atMost(20, TimeUnit.SECONDS).until(() -> node.transport.links().isEmpty());
-        assertThat(output).contains("the peer sent a text message");
+        assertThat(output).contains("the peer sent a message that failed decryption");
     }
 
     /** Opens a first link, which may exceed the connect timeout. Uses a third node, so that the honest node is not yet connected. */
@@ -131,14 +121,6 @@ class HostileServerTest {
     private static void awaitClosed(HostileServer stranger) {
         await().atMost(20, TimeUnit.SECONDS)
                 .untilAsserted(() -> assertThat(stranger.hasListener()).isFalse());
-    }
-
-    private static long dialling() {
-        return Thread.getAllStackTraces().entrySet().stream()
-                .filter(thread -> thread.getKey().getName().startsWith("ha-link-dial-"))
-                .filter(thread -> Arrays.stream(thread.getValue())
-                        .anyMatch(frame -> frame.getClassName().equals(LinkClient.class.getName())))
-                .count();
     }
 
     private <T extends AutoCloseable> T keep(T closeable) {
@@ -186,7 +168,7 @@ class HostileServerTest {
         private void answer(Socket socket) {
             answering = true;
             try {
-                RawHttp.head(socket.getInputStream());
+
                 OutputStream out = socket.getOutputStream();
                 out.write(beginning);
                 while (more.length > 0 && !server.isClosed()) {

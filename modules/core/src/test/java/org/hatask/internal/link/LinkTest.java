@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.link.noise.CipherState;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
 import org.hatask.internal.link.protocol.Handshake;
@@ -55,7 +55,12 @@ class LinkTest {
             }
 
             @Override
-            public void close(CloseCode code) {}
+            public Executor thread() {
+                return Runnable::run;
+            }
+
+            @Override
+            public void close() {}
         };
         Link.LinkListener nobody = new Link.LinkListener() {
             @Override
@@ -75,7 +80,6 @@ class LinkTest {
                 true,
                 wire,
                 backlog.account(PEER),
-                Runnable::run,
                 new LinkContext(
                         TestNode.settings(Duration.ofSeconds(1), 1),
                         new TestTasks.Codec(),
@@ -223,7 +227,7 @@ class LinkTest {
         link.onMessage(parts(call(1, (int) (15 * MEBIBYTE))).subList(0, 3));
         assertThat(nothingWaits()).isFalse();
 
-        link.close(CloseCode.GOING_AWAY, "broke");
+        link.close("broke");
 
         assertThat(nothingWaits()).isTrue();
     }

@@ -1,16 +1,14 @@
 package org.hatask.internal.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
+import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
-import java.net.URL;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,9 +22,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.link.protocol.ClusterKeys;
-import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.support.Extended;
-import org.hatask.support.RawHttp;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -37,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
-/** Tests real connections between nodes in one JVM, each with its own Tomcat. */
+/** Tests real connections between nodes in one JVM, each with its own link port. */
 @Timeout(120)
 class LinkTransportTest {
 
@@ -100,13 +96,15 @@ class LinkTransportTest {
     }
 
     @Test
-    void aServerThatWaitsForItsConnectionsNeedNotWaitForLinksAndTheNodeGoesOnCalling() {
+    void aNodeThatHasClosedItsPortGoesOnCalling() {
         TestNode a = start("a");
         TestNode b = start("b");
         TestTasks.get(a.call(b, "hello"));
         TestTasks.get(b.call(a, "back"));
 
         b.transport.closeAccepted();
+
+        assertThatThrownBy(() -> new RawClient(b.port())).isInstanceOf(ConnectException.class);
 
         await().untilAsserted(() ->
                 assertThat(b.transport.links()).extracting(LinkInfo::dialled).containsExactly(true));
@@ -293,7 +291,7 @@ class LinkTransportTest {
         CompletableFuture<Outcome> call = a.call(b, "x");
         await().until(() -> b.tasks.executed.size() == 1);
 
-        b.stopServer();
+        b.closeSockets();
 
         assertThat(call.orTimeout(15, TimeUnit.SECONDS).join()).isInstanceOf(Outcome.Unknown.class);
         awaitAvoided(a, b.node());
@@ -366,11 +364,7 @@ class LinkTransportTest {
             assertThat(a.transport.isReachable(behindProxy)).isFalse();
             assertThat(a.transport.links()).isEmpty();
         });
-        // The accepted link has not waited for its own timeout, which is four times as long.
-        await().during(Duration.ofMillis(200))
-                .untilAsserted(() -> assertThat(output)
-                        .contains("No heartbeat from node b for 3s")
-                        .doesNotContain("No heartbeat from node b for 12s"));
+        await().untilAsserted(() -> assertThat(output).contains("No heartbeat from node b for 3s"));
     }
 
     @Test
@@ -590,32 +584,6 @@ class LinkTransportTest {
     }
 
     @Test
-    void requestsThatTakeAllThreadsOfTheServerGetTheirAnswers() {
-        TestNode a = start("a");
-        TestNode b = start("b");
-        TestTasks.get(b.call(a, "x"));
-        a.onRequest(4, () -> String.valueOf(TestTasks.get(a.call(b, "y"))));
-
-        List<CompletableFuture<String>> answers = new ArrayList<>();
-        for (int i = 0; i < 16; i++) {
-            answers.add(CompletableFuture.supplyAsync(() -> read(a, "/work"), task -> new Thread(task).start()));
-        }
-
-        assertThat(answers)
-                .allSatisfy(answer -> assertThat(answer)
-                        .succeedsWithin(Duration.ofSeconds(30))
-                        .isEqualTo("Succeeded[value=y, resultError=null]"));
-    }
-
-    private static String read(TestNode node, String path) {
-        try (InputStream in = new URL("http://localhost:" + node.port() + "/app" + path).openStream()) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-    }
-
-    @Test
     void nodeThatCannotBeReachedIsCalledOverTheLinkThatItOpened() {
         TestNode a = start("a");
         TestNode b = start("b");
@@ -683,63 +651,5 @@ class LinkTransportTest {
         assertThat(TestTasks.get(running)).isEqualTo(new Outcome.Succeeded("done"));
         await().until(() -> a.transport.links().isEmpty());
         await().until(() -> b.transport.links().isEmpty());
-    }
-
-    @Test
-    void requestThatIsNoLinkGetsAShortRefusal() throws IOException {
-        TestNode a = start("a", TestNode.settings(Duration.ofSeconds(1), 32));
-        String key = "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
-        String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\n" + key;
-
-        assertThat(request(a, "GET", "")).startsWith("HTTP/1.1 426").endsWith("\r\n\r\n");
-        assertThat(request(a, "POST", upgrade + "Sec-WebSocket-Protocol: ha.v1\r\n"))
-                .startsWith("HTTP/1.1 426");
-        assertThat(request(a, "GET", upgrade)).startsWith("HTTP/1.1 400").endsWith("\r\n\r\n");
-        assertThat(request(a, "GET", upgrade + "Sec-WebSocket-Protocol: ha.v9\r\n"))
-                .startsWith("HTTP/1.1 400");
-        assertThat(request(a, "GET", upgrade + "Sec-WebSocket-Protocol: ha.v1\r\n"))
-                .startsWith("HTTP/1.1 403");
-        assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
-        // A refused request must not keep a handshake slot.
-        assertThat(request(a, "GET", upgrade.replace("AAAA==", "") + greeted(a)))
-                .startsWith("HTTP/1.1 400");
-    }
-
-    private static String greeted(TestNode by) {
-        Handshake.Dialler dialler = new Handshake.Dialler(TestNode.KEY, "test", TestNode.node("x", 1), by.node());
-        return "Sec-WebSocket-Protocol: ha.v1\r\n" + Handshake.HEADER + ": " + dialler.greeting() + "\r\n";
-    }
-
-    @Test
-    void onlySoManyHandshakesMayBeUnderWay() throws IOException {
-        TestNode a = start(
-                "a", TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 2, Duration.ofSeconds(1)));
-        String upgrade = "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
-                + "Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n";
-        for (int i = 0; i < 2; i++) {
-            Socket idle = keep(new Socket(InetAddress.getLoopbackAddress(), a.port()));
-            assertThat(head(idle, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
-        }
-
-        assertThat(request(a, "GET", upgrade + greeted(a)))
-                .startsWith("HTTP/1.1 429")
-                .contains("Connection: close");
-        a.transport.tick(System.nanoTime() + TestNode.LONG.toNanos()); // The pending handshakes have timed out.
-        assertThat(request(a, "GET", upgrade + greeted(a))).startsWith("HTTP/1.1 101");
-    }
-
-    private static String request(TestNode node, String method, String headers) throws IOException {
-        try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {
-            return head(socket, method, headers);
-        }
-    }
-
-    /** Returns the status line and the headers of the response. */
-    private static String head(Socket socket, String method, String headers) throws IOException {
-        socket.setSoTimeout(10_000);
-        OutputStream out = socket.getOutputStream();
-        out.write((method + " /app/ha/link HTTP/1.1\r\nHost: localhost\r\n" + headers + "Content-Length: 0\r\n\r\n")
-                .getBytes(StandardCharsets.US_ASCII));
-        return RawHttp.head(socket.getInputStream());
     }
 }

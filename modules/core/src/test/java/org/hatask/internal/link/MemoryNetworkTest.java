@@ -28,19 +28,26 @@ class MemoryNetworkTest {
     private final MemoryPort otherPort = new MemoryPort(network);
     private final TestTasks tasks = new TestTasks();
     private final Node other = TestNode.node("b", 2);
+    private volatile Runnable whileTheOtherNodeChecksAGreeting = () -> {};
     private final LinkTransport a = transport(TestNode.node("a", 1), new TestTasks(), port);
     private final LinkTransport b = transport(other, tasks, otherPort);
 
     private LinkTransport transport(Node self, TestTasks executed, MemoryPort joined) {
         LinkTransport transport = new LinkTransport(
                 "test",
-                () -> self,
+                () -> {
+                    if (joined == otherPort && Thread.currentThread().getName().startsWith("ha-link-memory")) {
+                        whileTheOtherNodeChecksAGreeting.run();
+                    }
+                    return self;
+                },
                 network.keys(),
                 new TestTasks.Codec(),
                 executed.receiver,
                 () -> NodeReport.capture(0, List.of(), null, List.of()),
                 TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
                 joined);
+        joined.serve(transport.acceptor());
         opened.add(transport);
         return transport;
     }
@@ -106,11 +113,14 @@ class MemoryNetworkTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aCallThatCrossesAnOrderlyStopIsAnswered(boolean linkedBefore) {
+        CompletableFuture<Void> reads = new CompletableFuture<>();
+        Runnable stopReading = () -> otherPort.reader().execute(reads::join);
         if (linkedBefore) {
             TestTasks.get(call("x"));
+            stopReading.run();
+        } else {
+            whileTheOtherNodeChecksAGreeting = stopReading;
         }
-        CompletableFuture<Void> reads = new CompletableFuture<>();
-        otherPort.reader().execute(reads::join);
         CompletableFuture<Outcome> crossing = call("late");
         await().until(() -> a.links().stream().anyMatch(link -> link.pending() == 1));
 

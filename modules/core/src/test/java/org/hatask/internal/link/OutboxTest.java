@@ -10,7 +10,6 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.hatask.internal.link.Outbox.OfferResult;
 import org.hatask.internal.link.noise.CipherState;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
 import org.hatask.internal.link.protocol.Handshake;
@@ -25,12 +24,9 @@ class OutboxTest {
     private final Outbox outbox = outbox(Runnable::run);
 
     private Outbox outbox(Executor writer) {
+        wire.thread = writer;
         return new Outbox(
-                wire,
-                new CipherState(new byte[32]),
-                backlog.account(new Handshake.PeerId("b", "b-1")),
-                writer,
-                broken::add);
+                wire, new CipherState(new byte[32]), backlog.account(new Handshake.PeerId("b", "b-1")), broken::add);
     }
 
     private List<Frame> open(ByteBuffer message) throws Exception {
@@ -177,16 +173,18 @@ class OutboxTest {
     }
 
     @Test
-    void wireThatFinishesAtOnceIsNoRecursion() {
+    void eachJobSendsOneMessageSoThatOtherLinksGetTheirTurn() {
+        List<Runnable> jobs = new ArrayList<>();
+        Outbox busy = outbox(jobs::add);
         wire.immediate = true;
-        wire.during = () -> {
-            if (wire.messages.size() < 100_000) {
-                outbox.offer(cancel(1), null, 1000, false);
-            }
-        };
-        outbox.offer(cancel(0), null, 1000, false);
-        assertThat(wire.messages).hasSize(100_000);
-        assertThat(outbox.flushed()).isDone();
+        busy.offer(FrameCodec.encode(new Frame.Result(1, new byte[3 * Outbox.FRAGMENT_SIZE])), null, 1000, false);
+
+        for (int sent = 1; sent <= 4; sent++) {
+            jobs.remove(0).run();
+            assertThat(wire.messages).hasSize(sent);
+        }
+
+        assertThat(busy.flushed()).isDone();
     }
 
     @Test
@@ -224,19 +222,6 @@ class OutboxTest {
         }
     }
 
-    @Test
-    void interruptedThreadLeavesItToAnother() throws Exception {
-        List<Runnable> handedOver = new ArrayList<>();
-        Outbox direct = outbox(handedOver::add);
-        Thread.currentThread().interrupt();
-        direct.offer(cancel(0), null, 1000, true);
-        assertThat(Thread.interrupted()).isTrue();
-        assertThat(wire.messages).isEmpty();
-
-        handedOver.remove(0).run();
-        assertThat(open(wire.messages.get(0))).containsExactly(new Frame.Cancel(0));
-    }
-
     private static PendingCall call() {
         return PendingCall.of(1, TestTasks.attempt("t"), new byte[0]);
     }
@@ -248,6 +233,7 @@ class OutboxTest {
     private static final class FakeWire implements Wire {
 
         final List<ByteBuffer> messages = new ArrayList<>();
+        Executor thread;
         boolean immediate;
         Runnable during = () -> {};
         private Consumer<Throwable> done = problem -> {};
@@ -281,6 +267,11 @@ class OutboxTest {
         }
 
         @Override
-        public void close(CloseCode code) {}
+        public Executor thread() {
+            return thread;
+        }
+
+        @Override
+        public void close() {}
     }
 }

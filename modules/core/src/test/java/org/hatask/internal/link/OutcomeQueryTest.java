@@ -253,7 +253,7 @@ class OutcomeQueryTest {
         awaitExecuted(1);
 
         proxy.close();
-        b.stopServer();
+        b.closeSockets();
 
         assertThat(result)
                 .failsWithin(SOON)

@@ -42,15 +42,6 @@ class PeerLinksTest {
     }
 
     @Test
-    void aNonHttpPeerIsEventuallyRetriedOnceAMinute() {
-        assertThat(pauseAfter(DialFailure.NO_HTTP)).isEqualTo(Duration.ofSeconds(1));
-        for (int i = 0; i < 10; i++) {
-            pauseAfter(DialFailure.NO_HTTP);
-        }
-        assertThat(pauseAfter(DialFailure.NO_HTTP)).isEqualTo(Duration.ofMinutes(1));
-    }
-
-    @Test
     void aBrokenLinkIsDialledAnewDuringAPause() {
         pauseAfter(DialFailure.OTHER);
         peer.onHeartbeatTimeout(now);

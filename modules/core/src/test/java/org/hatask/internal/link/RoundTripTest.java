@@ -7,9 +7,9 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.hatask.internal.link.noise.CipherState;
-import org.hatask.internal.link.protocol.CloseCode;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
 import org.hatask.internal.link.protocol.Handshake;
@@ -44,7 +44,12 @@ class RoundTripTest {
                 }
 
                 @Override
-                public void close(CloseCode code) {}
+                public Executor thread() {
+                    return Runnable::run;
+                }
+
+                @Override
+                public void close() {}
             };
             Link.LinkListener listener = new Link.LinkListener() {
                 @Override
@@ -70,7 +75,6 @@ class RoundTripTest {
                     true,
                     wire,
                     new LinkMemoryBudget(1 << 20).account(new Handshake.PeerId("b", "b-1")),
-                    Runnable::run,
                     new LinkContext(
                             TestNode.settings(Duration.ofSeconds(1), 1),
                             new TestTasks.Codec(),

@@ -1,5 +1,6 @@
 package org.hatask.internal.link;
 
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -17,6 +18,7 @@ import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.tcp.TcpConnector;
 import org.hatask.internal.supervision.IdleSleep;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
@@ -74,6 +76,7 @@ final class SmallNode {
                 ArgumentChanges.IGNORED,
                 () -> false,
                 new IdleSleep());
+        TcpConnector connector = new TcpConnector(settings, null);
         LinkTransport transport = new LinkTransport(
                 "test",
                 () -> self,
@@ -82,10 +85,10 @@ final class SmallNode {
                 new TaskReceiver(() -> registry, Tasks.CODEC, executor),
                 () -> NodeReport.capture(executor.inFlight(), List.of(), null, List.of()),
                 settings,
-                ClientTls::platformDefault);
-        TestTomcat server = new TestTomcat(transport);
-        self = TestNode.node(self, server.port());
-        System.out.println(server.port() + " " + self.incarnation());
+                connector);
+        int port = connector.listen(InetAddress.getLoopbackAddress(), 0, 0, transport.acceptor());
+        self = TestNode.node(self, port);
+        System.out.println(port + " " + self.incarnation());
         while (System.in.read() >= 0) {}
         System.exit(0);
     }

@@ -3,19 +3,22 @@ package org.hatask.internal.link;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.tcp.TcpConnector;
 
-/** A node with a real web server and the context path {@code /app}. The default server is Tomcat. */
+/** A node with a real link port. */
 public final class TestNode implements AutoCloseable {
 
     public static final byte[] KEY = "a key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII);
@@ -28,18 +31,14 @@ public final class TestNode implements AutoCloseable {
 
     final TestTasks tasks;
     final LinkTransport transport;
-    private final TestServer server;
+    private final TcpConnector connector;
+    private final int port;
     private volatile Node node;
 
-    private TestNode(
-            String id,
-            String cluster,
-            ClusterKeys keys,
-            LinkSettings settings,
-            TestTasks tasks,
-            Function<LinkTransport, TestServer> server) {
+    private TestNode(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks) {
         this.tasks = tasks;
         this.node = node(id, 1);
+        this.connector = new TcpConnector(settings, null);
         this.transport = new LinkTransport(
                 cluster,
                 () -> node,
@@ -48,8 +47,13 @@ public final class TestNode implements AutoCloseable {
                 tasks.receiver,
                 () -> NodeReport.capture(tasks.executed.size(), List.of(), null, List.of()),
                 settings,
-                ClientTls::platformDefault);
-        this.server = server.apply(transport);
+                connector);
+        try {
+            this.port = connector.listen(InetAddress.getLoopbackAddress(), 0, 0, transport.acceptor());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        advertisePort(port);
     }
 
     static TestNode start(String id) {
@@ -61,19 +65,7 @@ public final class TestNode implements AutoCloseable {
     }
 
     static TestNode start(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks) {
-        return start(id, cluster, keys, settings, tasks, TestTomcat::new);
-    }
-
-    static TestNode start(
-            String id,
-            String cluster,
-            ClusterKeys keys,
-            LinkSettings settings,
-            TestTasks tasks,
-            Function<LinkTransport, TestServer> server) {
-        TestNode created = new TestNode(id, cluster, keys, settings, tasks, server);
-        created.node = node(created.node, created.port());
-        return created;
+        return new TestNode(id, cluster, keys, settings, tasks);
     }
 
     static LinkSettings withLongHeartbeatTimeout(Duration connectTimeout) {
@@ -96,8 +88,7 @@ public final class TestNode implements AutoCloseable {
                 usual.departedIdle(),
                 maxHandshakes,
                 usual.maxServed(),
-                flushTimeout,
-                false);
+                flushTimeout);
     }
 
     static LinkSettings settings(Duration heartbeat, int maxHandshakes) {
@@ -121,21 +112,16 @@ public final class TestNode implements AutoCloseable {
                 Duration.ofMillis(300),
                 maxHandshakes,
                 100,
-                Duration.ofSeconds(1),
-                false);
+                Duration.ofSeconds(1));
     }
 
     public static Node node(String id, int port) {
-        return aNode(id, UUID.randomUUID().toString())
-                .at("http://localhost:" + port + "/app")
-                .build();
+        return aNode(id, UUID.randomUUID().toString()).build().withLinkUri(URI.create("tcp://localhost:" + port));
     }
 
     /** Returns the same incarnation with another port. */
     public static Node node(Node process, int port) {
-        return aNode(process.id(), process.incarnation())
-                .at("http://localhost:" + port + "/app")
-                .build();
+        return aNode(process.id(), process.incarnation()).build().withLinkUri(URI.create("tcp://localhost:" + port));
     }
 
     /** Advertises the port of a proxy from now on, and returns the node with the new address. */
@@ -144,17 +130,12 @@ public final class TestNode implements AutoCloseable {
         return node;
     }
 
-    /** Sets the number of Tomcat's request threads and the handler for all requests except link requests. */
-    void onRequest(int threads, Supplier<String> task) {
-        ((TestTomcat) server).onRequest(threads, task);
-    }
-
     Node node() {
         return node;
     }
 
     int port() {
-        return server.port();
+        return port;
     }
 
     CompletableFuture<Outcome> call(TestNode target, String argument) {
@@ -170,13 +151,13 @@ public final class TestNode implements AutoCloseable {
         await().until(() -> TestTasks.get(call(target, "x")) instanceof Outcome.Succeeded);
     }
 
-    void stopServer() {
-        server.stop();
+    /** Closes the port and all connections without notice, as the death of the process would. */
+    void closeSockets() {
+        connector.close();
     }
 
     @Override
     public void close() {
         transport.close();
-        stopServer();
     }
 }

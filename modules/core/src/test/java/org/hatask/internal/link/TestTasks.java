@@ -18,6 +18,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.hatask.Balance;
@@ -55,13 +56,17 @@ final class TestTasks {
     TestTasks(TaskDefinition... definitions) {
         behaviours.put("echo", (attempt, argument) -> succeeded(argument));
         when(executor.callerContext()).thenReturn(CallerContext.NONE);
-        when(executor.submit(any(), any())).thenAnswer(call -> {
-            Attempt attempt = call.getArgument(0);
-            executed.add(attempt);
-            Supplier<Object[]> arguments = call.getArgument(1);
-            return behaviours.get(attempt.task().name()).apply(attempt, (String)
-                    arguments.get()[0]);
-        });
+        doAnswer(call -> {
+                    Attempt attempt = call.getArgument(0);
+                    executed.add(attempt);
+                    Supplier<Object[]> arguments = call.getArgument(1);
+                    return behaviours
+                            .get(attempt.task().name())
+                            .apply(attempt, (String) arguments.get()[0])
+                            .thenAccept(call.<Consumer<Outcome>>getArgument(3));
+                })
+                .when(executor)
+                .submit(any(), any(), any(), any());
         doAnswer(call -> cancelled.add(call.getArgument(0) + "#" + call.getArgument(1)))
                 .when(executor)
                 .cancel(anyString(), anyInt(), anyString());

@@ -7,8 +7,8 @@ import java.net.Socket;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -35,7 +35,7 @@ final class UnauthenticatedClients {
         this.target = target;
     }
 
-    /** Usage: {@code idle|handshakes <address> <node id> <incarnation> <count> <rate per second>}. */
+    /** Usage: {@code idle|handshakes <link address> <node id> <incarnation> <count> <rate per second>}. */
     public static void main(String[] arguments) throws Exception {
         UnauthenticatedClients crowd =
                 new UnauthenticatedClients(URI.create(arguments[1]), new Handshake.PeerId(arguments[2], arguments[3]));
@@ -48,16 +48,16 @@ final class UnauthenticatedClients {
     }
 
     private void holdIdleConnections(long count) throws IOException {
-        byte[] upgrade = upgrade("", "");
+        byte[] incomplete = Arrays.copyOf(RawClient.framed(new byte[Handshake.MAX_GREETING]), Handshake.MAX_GREETING);
         List<SocketChannel> idle = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             SocketChannel channel = SocketChannel.open();
             idle.add(channel);
             channel.bind(new InetSocketAddress(address(i % ADDRESSES), 0));
             channel.connect(new InetSocketAddress("127.0.0.1", address.getPort()));
-            // Half of the clients send nothing. The other half send only the upgrade request.
+            // Half of the clients send nothing. The other half send an incomplete greeting.
             if (i % 2 == 0) {
-                channel.write(ByteBuffer.wrap(upgrade));
+                channel.write(ByteBuffer.wrap(incomplete));
             }
         }
         System.out.println(idle.size());
@@ -87,7 +87,7 @@ final class UnauthenticatedClients {
                 socket.bind(new InetSocketAddress(address(random.nextInt(ADDRESSES)), 0));
                 socket.connect(new InetSocketAddress("127.0.0.1", address.getPort()));
                 socket.setSoTimeout(5_000);
-                socket.getOutputStream().write(upgrade("", greeting(random)));
+                socket.getOutputStream().write(RawClient.framed(greeting(random)));
                 socket.getInputStream().readAllBytes();
             } catch (IOException e) {
                 // The node may close the connection at any time.
@@ -101,19 +101,11 @@ final class UnauthenticatedClients {
     }
 
     /** Creates a greeting with correct names, so that the node has to verify the key. */
-    private String greeting(Random random) {
+    private byte[] greeting(Random random) {
         byte[] first = new byte[HandshakeState.OVERHEAD];
         random.nextBytes(first);
         Handshake.PeerId self = new Handshake.PeerId("caller", "x");
-        return Handshake.encodeGreeting(
+        return HandshakeState.concat(
                 Handshake.prologue(Handshake.VERSIONS, "test", self, target, address.toString()), first);
-    }
-
-    static byte[] upgrade(String contextPath, String greeting) {
-        return ("GET " + contextPath
-                        + "/ha/link HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                        + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n"
-                        + "Sec-WebSocket-Protocol: ha.v1\r\n" + Handshake.HEADER + ": " + greeting + "\r\n\r\n")
-                .getBytes(StandardCharsets.US_ASCII);
     }
 }

@@ -2,12 +2,11 @@ package org.hatask.internal.link.protocol;
 
 import com.code_intelligence.jazzer.junit.FuzzTest;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.TestNode;
+import org.hatask.internal.link.noise.HandshakeState;
 import org.hatask.internal.link.protocol.Handshake.FailedException;
 import org.junit.jupiter.api.Tag;
 
@@ -28,9 +27,8 @@ class HandshakeFuzz {
         byte[] message = Arrays.copyOfRange(input, 1, input.length);
         try {
             switch (input[0] & 3) {
-                case 0 -> greet(new String(message, StandardCharsets.ISO_8859_1));
-                case 1 -> greet(Base64.getUrlEncoder().encodeToString(message));
-                case 2 -> greet(Handshake.encodeGreeting(prologue(), message));
+                case 0, 1 -> greet(message);
+                case 2 -> greet(HandshakeState.concat(prologue(), message));
                 default -> continueHandshake(message);
             }
             throw new AssertionError("somebody got through without the key");
@@ -39,8 +37,8 @@ class HandshakeFuzz {
         }
     }
 
-    private static void greet(String greeting) throws FailedException {
-        Handshake.Acceptor.verifyGreeting(greeting, KEYS, "c", SELF);
+    private static void greet(byte[] greeting) throws FailedException {
+        Handshake.Acceptor.verifyGreeting(ByteBuffer.wrap(greeting), KEYS, "c", SELF);
     }
 
     /** Returns a prologue with the names that the acceptor expects. */
@@ -50,7 +48,7 @@ class HandshakeFuzz {
                 "c",
                 Handshake.PeerId.of(OTHER),
                 Handshake.PeerId.of(SELF),
-                SELF.uri().toString());
+                SELF.linkAddress().toString());
     }
 
     /** Passes the message to a dialler as the answer and, after the expected rejection, to an acceptor as the confirmation. */
@@ -62,8 +60,8 @@ class HandshakeFuzz {
         } catch (FailedException e) {
             // Expected. Continue with the acceptor.
         }
-        Handshake.Acceptor acceptor =
-                Handshake.Acceptor.verifyGreeting(dialler.greeting(), List.of(TestNode.KEY), "c", SELF);
+        Handshake.Acceptor acceptor = Handshake.Acceptor.verifyGreeting(
+                ByteBuffer.wrap(dialler.greeting()), List.of(TestNode.KEY), "c", SELF);
         acceptor.createAnswer();
         acceptor.verifyConfirmation(ByteBuffer.wrap(message));
     }

@@ -33,13 +33,13 @@ class HandshakeTest {
 
     private static final byte[] KEY = TestNode.KEY;
     private static final byte[] NEXT = "the key that comes after the first one".getBytes(StandardCharsets.US_ASCII);
-    private static final String ADDRESS = "http://localhost:2/app";
+    private static final String ADDRESS = "tcp://localhost:2";
 
     private final Node a = TestNode.node("a", 1);
     private final Node b = TestNode.node("b", 2);
 
-    private Acceptor greeted(String greeting) throws FailedException {
-        return Acceptor.verifyGreeting(greeting, List.of(KEY), "c", b);
+    private Acceptor greeted(byte[] greeting) throws FailedException {
+        return Acceptor.verifyGreeting(wrap(greeting), List.of(KEY), "c", b);
     }
 
     private Dialler dialler() {
@@ -60,12 +60,14 @@ class HandshakeTest {
     @Test
     @Tag(Fixtures.TAG)
     void theGreetingOfEachVersionIsAccepted() throws Exception {
-        Node target = aNode("b", "b1").at(ADDRESS).build();
-        byte[] current = new Dialler(KEY, "c", a, target).greeting().getBytes(StandardCharsets.US_ASCII);
+        Node target = TestNode.node(aNode("b", "b1").build(), 2);
+        byte[] current = HexFormat.of()
+                .formatHex(new Dialler(KEY, "c", a, target).greeting())
+                .getBytes(StandardCharsets.US_ASCII);
 
-        for (byte[] recorded : Fixtures.ofEachVersion("wire/greeting.txt", current)) {
-            String greeting = new String(recorded, StandardCharsets.US_ASCII);
-            assertThat(Acceptor.verifyGreeting(greeting, List.of(KEY), "c", target)
+        for (byte[] recorded : Fixtures.ofEachVersion("wire/greeting.hex", current)) {
+            byte[] greeting = HexFormat.of().parseHex(new String(recorded, StandardCharsets.US_ASCII));
+            assertThat(Acceptor.verifyGreeting(wrap(greeting), List.of(KEY), "c", target)
                             .createAnswer())
                     .hasSize(HandshakeState.OVERHEAD + 1);
         }
@@ -76,9 +78,9 @@ class HandshakeTest {
     void theAnswerAndTheConfirmationOfEachVersionAreUnchanged() throws Exception {
         KeyPair diallerKeys = fixedKeys(1, "MCowBQYDK2VuAyEApOCSkrZRwni5dyxWn1+puxPZBrRqtoyd+dwrRAn4ogk=");
         KeyPair acceptorKeys = fixedKeys(2, "MCowBQYDK2VuAyEAzo060cy2M+x7cMF4FKXHbs0CloUFDTRHRboFhw5YfVk=");
-        Node target = aNode("b", "b1").at(ADDRESS).build();
+        Node target = TestNode.node(aNode("b", "b1").build(), 2);
         Dialler dialler = new Dialler(new byte[] {1}, KEY, "c", aNode("a", "a1").build(), target, diallerKeys);
-        Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY), "c", target);
+        Acceptor acceptor = Acceptor.verifyGreeting(wrap(dialler.greeting()), List.of(KEY), "c", target);
 
         byte[] answer = acceptor.createAnswer(acceptorKeys);
         Fixtures.assertUnchanged("wire/answer.hex", HexFormat.of().formatHex(answer));
@@ -117,14 +119,14 @@ class HandshakeTest {
     void eachAcceptedKeyWorksAndTheHandshakeDoesNotRevealWhichWasUsed() throws Exception {
         for (byte[] key : List.of(KEY, NEXT)) {
             Dialler dialler = new Dialler(key, "c", a, b);
-            Acceptor acceptor = Acceptor.verifyGreeting(dialler.greeting(), List.of(KEY, NEXT), "c", b);
+            Acceptor acceptor = Acceptor.verifyGreeting(wrap(dialler.greeting()), List.of(KEY, NEXT), "c", b);
 
             Dialler.VerifiedAnswer there = dialler.verifyAnswer(wrap(acceptor.createAnswer()));
 
             assertUnderstandEachOther(there.agreement(), acceptor.verifyConfirmation(wrap(there.confirmation())));
         }
-        byte[] first = Base64.getUrlDecoder().decode(dialler().greeting());
-        byte[] second = Base64.getUrlDecoder().decode(new Dialler(NEXT, "c", a, b).greeting());
+        byte[] first = dialler().greeting();
+        byte[] second = new Dialler(NEXT, "c", a, b).greeting();
         int same = first.length - HandshakeState.OVERHEAD;
         assertThat(first).startsWith(Arrays.copyOf(second, same));
     }
@@ -137,7 +139,7 @@ class HandshakeTest {
         assertRefused(new Dialler(KEY, "c", a, a).greeting(), "another node or incarnation");
         // Another node advertises this node's address, so this node connects to itself.
         assertRefused(new Dialler(KEY, "c", b, a).greeting(), "when it dialled " + ADDRESS);
-        assertRefused(null, "no greeting");
+        assertRefused(new byte[0], "protocol of links");
     }
 
     /** An attacker has changed the address of b in ZooKeeper. */
@@ -163,7 +165,7 @@ class HandshakeTest {
         byte[] recorded = greeted(dialler().greeting()).createAnswer();
         byte[] invented = new HandshakeState(new byte[0], new byte[32]).writeFirst(X25519.generate(), new byte[1]);
 
-        for (byte[] answer : List.of(recorded, invented, new byte[HandshakeState.OVERHEAD + 1], new byte[0])) {
+        for (byte[] answer : List.of(recorded, invented, new byte[HandshakeState.OVERHEAD + 1], new byte[1])) {
             assertThatThrownBy(() -> dialler().verifyAnswer(wrap(answer)))
                     .isInstanceOf(FailedException.class)
                     .hasMessageContaining("key");
@@ -196,11 +198,11 @@ class HandshakeTest {
     @Test
     void anyChangedBitIsNoticed() throws Exception {
         Dialler dialler = dialler();
-        byte[] greeting = Base64.getUrlDecoder().decode(dialler.greeting());
+        byte[] greeting = dialler.greeting();
         for (int i = 0; i < greeting.length; i++) {
             byte[] changed = greeting.clone();
             changed[i] ^= 1;
-            assertRefused(Base64.getUrlEncoder().encodeToString(changed), "");
+            assertRefused(changed, "");
         }
         byte[] answer = greeted(dialler.greeting()).createAnswer();
         for (int i = 0; i < answer.length; i++) {
@@ -214,17 +216,15 @@ class HandshakeTest {
     @Test
     void noInputEndsInAnythingButARefusal() {
         Random random = new Random(4711);
-        byte[] greeting = Base64.getUrlDecoder().decode(dialler().greeting());
+        byte[] greeting = dialler().greeting();
         for (int length = 0; length < greeting.length; length++) {
-            assertRefused(Base64.getUrlEncoder().encodeToString(Arrays.copyOf(greeting, length)), "");
+            assertRefused(Arrays.copyOf(greeting, length), "");
         }
         for (int i = 0; i < 20_000; i++) {
             byte[] noise = new byte[random.nextInt(200)];
             random.nextBytes(noise);
-            assertRefused(Base64.getUrlEncoder().encodeToString(noise), "");
-            assertRefused(new String(noise, StandardCharsets.ISO_8859_1), "");
+            assertRefused(noise, "");
         }
-        assertRefused("A".repeat(1 << 20), "no greeting");
     }
 
     @Test
@@ -235,13 +235,13 @@ class HandshakeTest {
         }
     }
 
-    private String greetingOf(PeerId from) {
-        return Handshake.encodeGreeting(
+    private byte[] greetingOf(PeerId from) {
+        return HandshakeState.concat(
                 Handshake.prologue(Handshake.VERSIONS, "c", from, PeerId.of(b), ADDRESS),
                 new byte[HandshakeState.OVERHEAD]);
     }
 
-    private void assertRefused(String greeting, String reason) {
+    private void assertRefused(byte[] greeting, String reason) {
         assertThatThrownBy(() -> greeted(greeting))
                 .isInstanceOf(FailedException.class)
                 .hasMessageContaining(reason);

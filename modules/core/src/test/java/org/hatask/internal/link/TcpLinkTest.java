@@ -1,54 +1,38 @@
 package org.hatask.internal.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.Mockito.doAnswer;
 
 import java.io.IOException;
 import java.net.ServerSocket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.WebSocket;
-import java.net.http.WebSocketHandshakeException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.ClusterKeys;
-import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.tcp.TcpConnector;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.context.ApplicationContext;
-import org.springframework.context.support.StaticApplicationContext;
 
-/** Runs the same tests on each web server of this module. Most other link tests use only Tomcat. */
+/** Tests what a link needs from its TCP connection. */
 @Timeout(120)
-class EveryWireTest {
+class TcpLinkTest {
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-
-    enum Door {
-        TOMCAT,
-        NETTY
-    }
 
     @AfterEach
     void closeAll() throws Exception {
@@ -56,24 +40,6 @@ class EveryWireTest {
         for (AutoCloseable closeable : opened) {
             closeable.close();
         }
-    }
-
-    private TestNode server(Door door) {
-        return door == Door.NETTY ? netty(TestNode.KEY) : keep(TestNode.start("b"));
-    }
-
-    private TestNode netty(byte[] key) {
-        return netty(key, null);
-    }
-
-    private TestNode netty(byte[] key, ApplicationContext home) {
-        return keep(TestNode.start(
-                "b",
-                "test",
-                ClusterKeys.of(key),
-                TestNode.LONG_TIMEOUTS,
-                new TestTasks(),
-                transport -> new TestNetty(transport, home)));
     }
 
     private TestNode keep(TestNode node) {
@@ -96,7 +62,7 @@ class EveryWireTest {
                 tasks.receiver,
                 () -> NodeReport.capture(0, List.of(), null, List.of()),
                 settings,
-                ClientTls::platformDefault);
+                new TcpConnector(settings, null));
         opened.add(transport);
         return transport;
     }
@@ -109,10 +75,9 @@ class EveryWireTest {
         return from.send(to, TestTasks.attempt(UUID.randomUUID().toString()), TestTasks.bytes(argument));
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void callsAndAnswersTravelWhateverTheirSize(Door door) {
-        TestNode b = server(door);
+    @Test
+    void callsAndAnswersTravelWhateverTheirSize() {
+        TestNode b = keep(TestNode.start("b"));
         LinkTransport a = caller(new TestTasks());
 
         for (int size : new int[] {1, 125, 126, 4096, 65_535, 65_536, 70_000, 5_000_000}) {
@@ -122,12 +87,34 @@ class EveryWireTest {
         assertThat(a.links()).hasSize(1);
     }
 
+    /** Serializing an exception calls the application's code. */
+    @Test
+    void theLinkThreadDoesNotSerializeTheOutcomeOfATaskThatFinishesAtOnce() {
+        TestNode b = keep(TestNode.start("b"));
+        Outcome failed = Outcome.Failed.of(new IllegalStateException() {
+            @Override
+            public String getMessage() {
+                return Thread.currentThread().getName();
+            }
+        });
+        doAnswer(submit -> {
+                    Thread task = new Thread(
+                            () -> submit.<Consumer<Outcome>>getArgument(3).accept(failed), "the task's thread");
+                    task.start();
+                    task.join();
+                    return null;
+                })
+                .when(b.tasks.executor)
+                .submit(any(), any(), any(), any());
+
+        assertThat(call(caller(new TestTasks()), b.node(), "x")).asString().contains("the task's thread");
+    }
+
     /** Reads the socket options, because timing cannot detect Nagle's algorithm on a busy machine. */
-    @ParameterizedTest
-    @EnumSource
-    void noPartOfAMessageWaitsUntilThePeerHasAcknowledgedTheOneBefore(Door door) {
+    @Test
+    void noPartOfAMessageWaitsUntilThePeerHasAcknowledgedTheOneBefore() {
         assumeTrue(SocketOptions.canBeRead(), "the options of sockets can be read only on Linux for x86-64");
-        TestNode b = server(door);
+        TestNode b = keep(TestNode.start("b"));
 
         call(caller(new TestTasks()), b.node(), "x");
 
@@ -135,37 +122,19 @@ class EveryWireTest {
         await().untilAsserted(() -> assertThat(SocketOptions.noDelay(b.port())).containsExactly(true, true));
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void manyCallsShareTheConnection(Door door) {
-        TestNode b = server(door);
-        LinkTransport a = caller(new TestTasks());
-
-        List<CompletableFuture<Outcome>> calls = new ArrayList<>();
-        for (int i = 0; i < 2000; i++) {
-            calls.add(start(a, b.node(), "call " + i));
-        }
-
-        for (int i = 0; i < calls.size(); i++) {
-            assertThat(TestTasks.get(calls.get(i))).isEqualTo(new Outcome.Succeeded("call " + i));
-        }
-        assertThat(b.transport.links()).hasSize(1);
-    }
-
     /** Returns the peer of the node's only link. That peer does not listen. */
     private static Node callerOf(TestNode b) {
         LinkInfo link = b.transport.links().get(0);
-        return aNode(link.nodeId(), link.incarnation()).at("http://localhost:1").build();
+        return TestNode.node(aNode(link.nodeId(), link.incarnation()).build(), 1);
     }
 
     private static void connect(LinkTransport from, TestNode to) {
         assertThat(call(from, to.node(), "hello")).isInstanceOf(Outcome.Succeeded.class);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void theServerCallsBackOverItWhereItCannotReachTheCaller(Door door) {
-        TestNode b = server(door);
+    @Test
+    void theServerCallsBackOverItWhereItCannotReachTheCaller() {
+        TestNode b = keep(TestNode.start("b"));
         LinkTransport a = caller(new TestTasks());
         connect(a, b);
         Node caller = callerOf(b);
@@ -175,13 +144,12 @@ class EveryWireTest {
         assertThat(call(b.transport, caller, large)).isEqualTo(new Outcome.Succeeded(large));
     }
 
-    /** A container breaks its connection when the thread that writes to it is interrupted. */
+    /** A blocking channel would close when the thread that writes to it is interrupted. */
     @Proof
     @Timeout(600) // A hundred calls in a row, each with a limit of its own, and up to 2 s long on a busy machine.
-    @ParameterizedTest
-    @EnumSource
-    void callersThatAreInterruptedWhileTheServerCallsBackHarmNeitherTheConnectionNorOthers(Door door) throws Exception {
-        TestNode b = server(door);
+    @Test
+    void callersThatAreInterruptedWhileTheServerCallsBackHarmNeitherTheConnectionNorOthers() throws Exception {
+        TestNode b = keep(TestNode.start("b"));
         TestTasks tasks = new TestTasks();
         LinkTransport a = caller(tasks);
         connect(a, b);
@@ -222,10 +190,9 @@ class EveryWireTest {
                 .containsExactly(before.get(0).since());
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aServerThatDiesIsNoticedAtOnce(Door door) {
-        TestNode b = server(door);
+    @Test
+    void aServerThatDiesIsNoticedAtOnce() {
+        TestNode b = keep(TestNode.start("b"));
         LinkTransport a = caller(new TestTasks());
         connect(a, b);
         b.tasks.behaviours.put("echo", (attempt, argument) -> new CompletableFuture<>());
@@ -233,7 +200,7 @@ class EveryWireTest {
         CompletableFuture<Outcome> pending = start(a, b.node(), "for ever");
         await().atMost(Duration.ofSeconds(20)).until(() -> !b.tasks.executed.isEmpty());
 
-        b.stopServer();
+        b.closeSockets();
 
         assertThat(TestTasks.get(pending)).isInstanceOf(Outcome.Unknown.class);
         await().atMost(Duration.ofSeconds(20))
@@ -243,10 +210,9 @@ class EveryWireTest {
                                 outcome -> assertThat(outcome.reason()).contains("connection refused")));
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aLinkThatIsClosedEndsAtBothEnds(Door door) {
-        TestNode b = server(door);
+    @Test
+    void aLinkThatIsClosedEndsAtBothEnds() {
+        TestNode b = keep(TestNode.start("b"));
         LinkTransport a = caller(new TestTasks());
         connect(a, b);
 
@@ -257,25 +223,14 @@ class EveryWireTest {
 
     @Test
     void aPeerWithAnotherKeyGetsNoLinkButAReason() {
-        TestNode b = netty("another key of at least thirty-two bytes!".getBytes(StandardCharsets.US_ASCII));
+        TestNode b = keep(
+                TestNode.start("b", "test", ClusterKeys.of(new byte[32]), TestNode.LONG_TIMEOUTS, new TestTasks()));
 
         assertThat(call(caller(new TestTasks()), b.node(), "hello"))
                 .isInstanceOfSatisfying(
                         Outcome.NotSent.class,
                         outcome -> assertThat(outcome.reason()).contains("refused the handshake"));
         assertThat(b.tasks.executed).isEmpty();
-    }
-
-    @Test
-    void aServerThatIsNotANodeIsReportedWithItsHttpStatus() {
-        TestNode b = netty(TestNode.KEY);
-        URI elsewhere = URI.create("http://localhost:" + b.node().uri().getPort() + "/nowhere");
-        Node wrong = aNode("c", "c-1").at(elsewhere).build();
-
-        assertThat(call(caller(new TestTasks()), wrong, "hello"))
-                .isInstanceOfSatisfying(
-                        Outcome.NotSent.class,
-                        outcome -> assertThat(outcome.reason()).contains("HTTP status 404"));
     }
 
     @Test
@@ -287,44 +242,5 @@ class EveryWireTest {
                             Outcome.NotSent.class,
                             outcome -> assertThat(outcome.reason()).containsAnyOf("no response", "timed out"));
         }
-    }
-
-    @Test
-    void otherRequestsToTheNettyLinkPathAreRejectedWithoutABody() throws Exception {
-        TestNode b = netty(TestNode.KEY);
-        URI door = URI.create(b.node().uri() + Handshake.PATH);
-        HttpClient http = HttpClient.newHttpClient();
-
-        HttpResponse<String> plain =
-                http.send(HttpRequest.newBuilder(door).build(), HttpResponse.BodyHandlers.ofString());
-        assertThat(plain.statusCode()).isEqualTo(426);
-        assertThat(plain.body()).isEmpty();
-        assertThatThrownBy(() -> http.newWebSocketBuilder()
-                        .buildAsync(URI.create(door.toString().replace("http:", "ws:")), new WebSocket.Listener() {})
-                        .get(20, TimeUnit.SECONDS))
-                .isInstanceOf(ExecutionException.class)
-                .cause()
-                .isInstanceOfSatisfying(
-                        WebSocketHandshakeException.class,
-                        refused ->
-                                assertThat(refused.getResponse().statusCode()).isEqualTo(400));
-        assertThat(http.send(
-                                HttpRequest.newBuilder(URI.create(b.node().uri() + "/else"))
-                                        .build(),
-                                HttpResponse.BodyHandlers.ofString())
-                        .statusCode())
-                .isEqualTo(404);
-        assertThat(b.transport.acceptor().pendingHandshakes()).isZero();
-    }
-
-    /** A separate management port also has the application's filters. */
-    @Test
-    void thePortOfAnotherContextAcceptsNoLinks() {
-        TestNode b = netty(TestNode.KEY, new StaticApplicationContext());
-
-        assertThat(call(caller(new TestTasks()), b.node(), "hello"))
-                .isInstanceOfSatisfying(
-                        Outcome.NotSent.class,
-                        outcome -> assertThat(outcome.reason()).contains("HTTP status 404"));
     }
 }
