@@ -11,6 +11,7 @@ x-node: &node
       condition: service_healthy
   environment: &environment
     HA_COORDINATION_TYPE: jdbc
+    HA_LINK_PORT: 7820
     HA_SECURITY_KEY: ${HA_KEY:?set HA_KEY to the output of openssl rand -base64 32}
     SPRING_DATASOURCE_URL: jdbc:postgresql://database/desk
     SPRING_DATASOURCE_USERNAME: desk
