@@ -531,7 +531,6 @@
                   <include>src/*/java/**/*.java</include>
                   <!-- A parent formats the modules that the profile "extended" does not build. -->
                   <include>compatibility/boot-versions/src/**/*.java</include>
-                  <include>compatibility/web-servers/src/**/*.java</include>
                   <include>summary/src/**/*.java</include>
                 </includes>
                 <palantirJavaFormat>

@@ -66,8 +66,6 @@
         <module>compatibility/user-app/kotlin/3.5</module>
         <module>compatibility/user-app/kotlin/4.2</module>
         <module>compatibility/boot-versions</module>
-        <module>compatibility/web-servers-boot4</module>
-        <module>compatibility/web-servers</module>
         <module>compatibility/class-paths/boot3</module>
         <module>compatibility/class-paths/boot4</module>
         <module>compatibility/class-paths</module>

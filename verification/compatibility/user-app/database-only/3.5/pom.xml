@@ -90,7 +90,8 @@
                     <exclude>org.apache.curator</exclude>
                     <exclude>com.google.guava</exclude>
                     <exclude>org.xerial.snappy</exclude>
-                    <exclude>io.netty</exclude>
+                    <exclude>io.netty:*-epoll</exclude>
+                    <exclude>io.netty:netty-tcnative*</exclude>
                     <exclude>io.dropwizard.metrics</exclude>
                   </excludes>
                 </bannedDependencies>

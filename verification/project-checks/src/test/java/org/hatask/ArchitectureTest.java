@@ -122,6 +122,9 @@ class ArchitectureTest {
     static final ArchRule onlyTheZooKeeperModuleUsesZooKeeper =
             onlyUsedBy(List.of("zookeeper.."), "org.apache.zookeeper..", "org.apache.curator..");
 
+    @ArchTest
+    static final ArchRule onlyTheTcpTransportUsesNetty = onlyUsedBy(List.of("link.tcp.."), "io.netty..");
+
     /** A dialect is found as a service, so that adding one changes no other class. */
     @ArchTest
     static void noOtherPackageUsesADialect(JavaClasses classes) {

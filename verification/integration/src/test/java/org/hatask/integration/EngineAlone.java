@@ -6,7 +6,6 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 import org.hatask.internal.autoconfigure.HaAutoConfiguration;
 import org.hatask.internal.autoconfigure.HaCoordinationAutoConfiguration;
-import org.hatask.internal.autoconfigure.HaLinkAutoConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
 import org.springframework.boot.autoconfigure.availability.ApplicationAvailabilityAutoConfiguration;
@@ -24,7 +23,6 @@ import org.springframework.context.annotation.Configuration;
     TaskSchedulingAutoConfiguration.class,
     HaAutoConfiguration.class,
     HaCoordinationAutoConfiguration.class,
-    HaLinkAutoConfiguration.class,
     LoadBalancerAutoConfiguration.class,
     UtilAutoConfiguration.class
 })

@@ -3,6 +3,7 @@ package org.hatask.integration;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -203,6 +204,11 @@ public final class TestNodes implements AutoCloseable {
 
     public int port(String id) {
         return node(id).getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    }
+
+    /** Returns the address that the node announces for links, or null if the node does not listen. */
+    public URI linkUri(String id) {
+        return bean(id, ClusterParts.class).state().view().self().linkUri();
     }
 
     /** Returns the master's id as the first node reports it. Waits until that node reports a master. */

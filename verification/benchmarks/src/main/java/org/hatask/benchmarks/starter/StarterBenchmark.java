@@ -50,6 +50,7 @@ public final class StarterBenchmark {
     /** Matches the start of the names of the libraries that the starter adds. */
     private static final Pattern STARTER_LIBRARIES =
             Pattern.compile("ha-(?!zookeeper|benchmarks)|jspecify|resilience4j|reactor-core|reactive-streams"
+                    + "|netty-(buffer|codec|common|handler|resolver|transport(-native-unix-common)?)-\\d"
                     + "|reactor-extra|spring-security-crypto|spring-cloud-(commons|context|loadbalancer)");
 
     private final Rounds rounds = new Rounds();

@@ -127,16 +127,18 @@ class ShopProcessesIT {
                         classes.resolve("com/example/shop/Shop.class"),
                         FileTime.from(Instant.now().plusSeconds(restart)));
 
-                eventually().until(() -> cluster.master()
-                        .filter(master -> !master.incarnation().equals(incarnation))
-                        .filter(master -> incarnation().equals(Optional.of(master.incarnation())))
-                        .isPresent());
+                eventually()
+                        .until(() -> cluster.master()
+                                .filter(master -> !master.incarnation().equals(incarnation))
+                                .filter(master -> incarnation().equals(Optional.of(master.incarnation())))
+                                .isPresent());
                 assertThat(cluster.members()).extracting(HaNode::id).containsExactlyInAnyOrder("here", "dev");
                 assertThat(here.getBean(Shop.class).order(new Order("tea", 2))).isEqualTo("2 tea by dev");
             }
-            eventually().untilAsserted(() -> assertThat(threads(port))
-                    .as("no thread of the first run survives")
-                    .doesNotContainKeys(before.keySet().toArray(Long[]::new)));
+            eventually()
+                    .untilAsserted(() -> assertThat(threads(port))
+                            .as("no thread of the first run survives")
+                            .doesNotContainKeys(before.keySet().toArray(Long[]::new)));
         }
         eventually().until(() -> cluster.members().size() == 1);
     }
@@ -149,8 +151,7 @@ class ShopProcessesIT {
     }
 
     /**
-     * Returns by id the names of the threads of the engine, the ZooKeeper client and the web server. Excludes request threads, and
-     * Tomcat's WebSocket thread, which all runs in the JVM share.
+     * Returns by id the names of the threads of the engine, the ZooKeeper client and the web server. Excludes request threads.
      */
     private static Map<Long, String> threads(int port) throws IOException {
         URL endpoint =

@@ -222,12 +222,4 @@ class EndpointTest {
     void healthHasAContributor() throws Exception {
         assertThat(json("/actuator/health").path("status").asText()).isEqualTo("UP");
     }
-
-    @Test
-    void theLinkRevealsNothingToUnauthenticatedClients() throws Exception {
-        HttpResponse<String> response = get("/ha/link");
-
-        assertThat(response.statusCode()).isBetween(400, 499);
-        assertThat(response.body()).isEmpty();
-    }
 }

@@ -120,13 +120,10 @@ class ReactiveApplicationTest {
     }
 
     @Test
-    void linksAreBelowTheBasePathAndNowhereElse() throws Exception {
+    void theAddressHasTheBasePathAndAPageCallsTheOtherNode() throws Exception {
         assertThat(nodes.bean("n2", HaCluster.class).self().uri()).hasPath("/desk/eu-1");
 
         await().until(() -> get("n2", "/desk/eu-1/trade").equals("n1"));
-
-        assertThat(get("n1", "/desk/eu-1/ha/link")).isEqualTo("426");
-        assertThat(get("n1", "/ha/link")).isEqualTo("404");
     }
 
     @ParameterizedTest

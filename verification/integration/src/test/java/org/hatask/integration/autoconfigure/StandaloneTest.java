@@ -7,10 +7,6 @@ import static org.awaitility.Awaitility.await;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,7 +24,6 @@ import org.hatask.HaTasks;
 import org.hatask.Role;
 import org.hatask.Timing;
 import org.hatask.integration.TestNodes;
-import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Nested;
@@ -43,7 +38,6 @@ import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -195,17 +189,16 @@ class StandaloneTest {
         private static Path directory;
 
         private static final int PORT = FreePorts.one();
+        private static final int LINK_PORT = FreePorts.one();
 
         @Autowired
         private HaCluster cluster;
-
-        @Autowired
-        private Environment environment;
 
         @DynamicPropertySource
         static void whereTheNodesOfThisMachineMeet(DynamicPropertyRegistry registry) {
             registry.add("ha.zookeeper.embedded.port", () -> PORT);
             registry.add("ha.zookeeper.embedded.data-dir", () -> directory.resolve("meeting"));
+            registry.add("ha.link.port", () -> LINK_PORT);
         }
 
         @Test
@@ -213,12 +206,7 @@ class StandaloneTest {
             assertThat(directory).isEmptyDirectory();
             assertThatExceptionOfType(ConnectException.class)
                     .isThrownBy(() -> new Socket(InetAddress.getLoopbackAddress(), PORT).close());
-            URI link = URI.create("http://127.0.0.1:" + environment.getProperty("local.server.port") + Handshake.PATH);
-            assertThat(HttpClient.newHttpClient()
-                            .send(HttpRequest.newBuilder(link).build(), HttpResponse.BodyHandlers.discarding())
-                            .statusCode())
-                    .as("status of an HTTP request to the link path")
-                    .isNotEqualTo(426);
+            assertThat(FreePorts.isTaken(LINK_PORT)).isFalse();
 
             try (ConfigurableApplicationContext running = TestNodes.application(Application.class)
                     .properties(

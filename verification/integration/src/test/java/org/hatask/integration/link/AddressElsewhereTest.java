@@ -4,18 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
-import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
@@ -25,7 +23,6 @@ import org.hatask.HaTask;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.support.Proof;
-import org.hatask.support.RawHttp;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,11 +61,8 @@ class AddressElsewhereTest {
         }
     }
 
-    /** A fake peer that accepts every upgrade, reads the greeting, sends a forged response and keeps reading. */
+    /** A fake peer that reads the greeting, sends a forged response and keeps reading. */
     private static final class Stranger implements AutoCloseable {
-
-        private static final Pattern GREETING = Pattern.compile("(?i)ha-link-handshake: *(\\S+)");
-        private static final Pattern KEY = Pattern.compile("(?i)sec-websocket-key: *(\\S+)");
 
         private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
         private final List<byte[]> heard = new CopyOnWriteArrayList<>();
@@ -87,64 +81,22 @@ class AddressElsewhereTest {
             while (!server.isClosed()) {
                 ByteArrayOutputStream all = new ByteArrayOutputStream();
                 try (Socket socket = server.accept()) {
-                    InputStream in = socket.getInputStream();
-                    String head = RawHttp.head(in);
-                    Matcher key = KEY.matcher(head);
-                    Matcher greeting = GREETING.matcher(head);
-                    if (!key.find() || !greeting.find()) {
-                        continue;
-                    }
-                    all.writeBytes(Base64.getUrlDecoder().decode(greeting.group(1)));
-                    byte[] digest = MessageDigest.getInstance("SHA-1")
-                            .digest((key.group(1) + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11")
-                                    .getBytes(StandardCharsets.US_ASCII));
-                    socket.getOutputStream()
-                            .write(("HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                                            + "Sec-WebSocket-Protocol: ha.v1\r\nSec-WebSocket-Accept: "
-                                            + Base64.getEncoder().encodeToString(digest) + "\r\n\r\n")
-                                    .getBytes(StandardCharsets.US_ASCII));
+                    DataInputStream in = new DataInputStream(socket.getInputStream());
+                    all.writeBytes(in.readNBytes(in.readUnsignedShort()));
                     byte[] answer = new byte[50];
                     new SecureRandom().nextBytes(answer);
-                    socket.getOutputStream().write(frame(answer));
-                    for (byte[] more = message(in); more.length > 0; more = message(in)) {
-                        all.writeBytes(more);
-                    }
+                    DataOutputStream out = new DataOutputStream(socket.getOutputStream());
+                    out.writeShort(answer.length);
+                    out.write(answer);
+                    in.transferTo(all);
                 } catch (IOException e) {
                     // Closed by the node, or by the end of the test.
-                } catch (Exception e) {
-                    throw new IllegalStateException(e);
                 } finally {
                     if (all.size() > 0) { // A slow node may close a connection before sending its greeting.
                         heard.add(all.toByteArray());
                     }
                 }
             }
-        }
-
-        /** Returns the next binary message, unmasked. Returns an empty array when the connection is closed or broken. */
-        private static byte[] message(InputStream in) throws IOException {
-            int first = in.read();
-            if (first < 0 || (first & 0x0f) == 8) {
-                return new byte[0];
-            }
-            int length = in.read() & 0x7f;
-            if (length == 126) {
-                length = in.read() << 8 | in.read();
-            }
-            byte[] mask = in.readNBytes(4);
-            byte[] bytes = in.readNBytes(length);
-            for (int i = 0; i < bytes.length; i++) {
-                bytes[i] ^= mask[i % 4];
-            }
-            return bytes;
-        }
-
-        private static byte[] frame(byte[] content) {
-            byte[] frame = new byte[content.length + 2];
-            frame[0] = (byte) 0x82;
-            frame[1] = (byte) content.length;
-            System.arraycopy(content, 0, frame, 2, content.length);
-            return frame;
         }
 
         @Override
@@ -157,7 +109,8 @@ class AddressElsewhereTest {
     void anUntrustedPeerReceivesNoArgumentAndNoProof(CapturedOutput output) throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class).startAll("n1");
                 Stranger stranger = new Stranger()) {
-            String record = "{\"id\": \"n9\", \"incarnation\": \"abc\", \"uri\": \"http://127.0.0.1:" + stranger.port()
+            String record = "{\"id\": \"n9\", \"incarnation\": \"abc\", \"uri\": \"http://127.0.0.1:1\","
+                    + " \"linkUri\": \"tcp://127.0.0.1:" + stranger.port()
                     + "\", \"state\": \"UP\", \"masterEligible\": false, \"acceptsTasks\": true, \"weight\": 1,"
                     + " \"startedAt\": \"2026-01-01T00:00:00Z\"}";
             ZooKeeper writer = new ZooKeeper(nodes.zooKeeper().getConnectString(), 10_000, event -> {});
@@ -181,8 +134,8 @@ class AddressElsewhereTest {
                 assertThat(text).doesNotContain("secret");
                 assertThat(heard).hasSizeLessThan(200);
             }
-            String line = "Cannot open a link to n9 (http://127.0.0.1:" + stranger.port()
-                    + "): the peer does not have this cluster's key";
+            String line = "Cannot open a link to n9 at tcp://127.0.0.1:" + stranger.port()
+                    + ": the peer does not have this cluster's key";
             assertThat(output.getOut().split(Pattern.quote(line), -1)).hasSize(2);
         }
     }

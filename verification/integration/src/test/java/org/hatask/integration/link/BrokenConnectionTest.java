@@ -2,9 +2,7 @@ package org.hatask.integration.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import java.net.URI;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -17,19 +15,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.LinkTransport;
-import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
+import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -88,27 +83,12 @@ class BrokenConnectionTest {
     @BeforeAll
     static void start() throws Exception {
         nodes = new TestNodes(Application.class);
-        // With crash takeover, the caller would already have a link to the master that bypasses the proxy.
-        nodes.start("caller", "ha.node.accepts-tasks=false", "ha.election.crash-takeover=false");
-        nodes.start("n1", "ha.executor.threads=2");
+        int port = FreePorts.one();
+        proxy = new TcpProxy(port);
+        nodes.start("n1", "ha.executor.threads=2", "ha.link.port=" + port, "ha.link.announced-port=" + proxy.port());
+        // Without a web server, the caller accepts no link that would bypass the proxy.
+        nodes.start("caller", "ha.node.accepts-tasks=false", "spring.main.web-application-type=none");
         nodes.awaitAgreement();
-        proxy = new TcpProxy(nodes.port("n1"));
-        URI behindProxy = URI.create("http://127.0.0.1:" + proxy.port());
-        ClusterState state = nodes.bean("n1", ClusterParts.class).state();
-        Node n1 = state.view().self();
-        state.setSelf(aNode(n1.id(), n1.incarnation())
-                .at(behindProxy)
-                .masterEligible(n1.masterEligible())
-                .acceptsTasks(n1.acceptsTasks())
-                .weight(n1.weight())
-                .zone(n1.zone())
-                .startedAt(n1.startedAt())
-                .build()
-                .withState(n1.state())
-                .withTasks(n1.tasks()));
-        nodes.bean("n1", ClusterParts.class).membership().publishSelf();
-        await().until(() -> nodes.bean("caller", HaCluster.class).members().stream()
-                .anyMatch(node -> node.uri().equals(behindProxy)));
         desk = nodes.bean("caller", Desk.class);
     }
 

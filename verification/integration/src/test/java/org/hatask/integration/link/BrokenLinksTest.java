@@ -38,11 +38,12 @@ class BrokenLinksTest {
         List<Integer> ports = FreePorts.several(2);
         try (TestNodes nodes = new TestNodes(LinklessApplication.class, settings("broken-links-stop"))) {
             // Without tasks and masterships, the shutdown has nothing else to wait for.
-            nodes.start("n1", "ha.node.port=" + ports.get(0));
+            nodes.start("n1", "ha.link.port=0", "ha.link.announced-port=" + ports.get(0));
             nodes.masterId();
             nodes.start(
                     "n2",
-                    "ha.node.port=" + ports.get(1),
+                    "ha.link.port=0",
+                    "ha.link.announced-port=" + ports.get(1),
                     "ha.node.master-eligible=false",
                     "ha.node.accepts-tasks=false");
             await().untilAsserted(() ->

@@ -96,8 +96,9 @@ class BusyRequestThreadsTest {
             }
 
             assertThat(responses)
-                    .allSatisfy(response ->
-                            assertThat(response).succeedsWithin(TestNodes.TIMEOUT).isEqualTo("n1 and n2"));
+                    .allSatisfy(response -> assertThat(response)
+                            .succeedsWithin(TestNodes.TIMEOUT)
+                            .isEqualTo("n1 and n2"));
         }
     }
 

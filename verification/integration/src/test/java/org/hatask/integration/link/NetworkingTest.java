@@ -96,11 +96,7 @@ class NetworkingTest {
     /** Each node both opens and accepts a link, so one pair of nodes tests two settings. */
     static Stream<Arguments> settings() throws Exception {
         Setting tls = new Setting("TLS", "https://127.0.0.1:\\d+", tls());
-        return Stream.of(
-                Arguments.of(PATH, ADDRESS),
-                Arguments.of(MANAGEMENT, HOST),
-                Arguments.of(forwarded("framework"), forwarded("native")),
-                Arguments.of(tls, tls));
+        return Stream.of(Arguments.of(PATH, ADDRESS), Arguments.of(MANAGEMENT, HOST), Arguments.of(tls, tls));
     }
 
     @Test
@@ -112,18 +108,10 @@ class NetworkingTest {
                 new Setting("an address", "http://\\[0:0:0:0:0:0:0:1]:\\d+", List.of("server.address=::1")));
     }
 
-    private static Setting forwarded(String strategy) {
-        return new Setting(
-                "forwarded headers, " + strategy,
-                "http://127.0.0.1:\\d+",
-                List.of("server.forward-headers-strategy=" + strategy));
-    }
-
     @Test
     void nodesFindEachOtherWithAllSettingsAtOnce() throws Exception {
         List<String> everything = new ArrayList<>(tls());
         Stream.of(PATH, HOST, MANAGEMENT).map(Setting::properties).forEach(everything::addAll);
-        everything.add("server.forward-headers-strategy=framework");
 
         Setting all = new Setting("all", "https://localhost:\\d+/desk/eu-1", everything);
         nodesFindEachOther(all, all);
@@ -151,9 +139,6 @@ class NetworkingTest {
             if (first.equals(MANAGEMENT)) {
                 assertThat(status("http://127.0.0.1:" + managementPort + "/actuator/ha"))
                         .isEqualTo(200);
-                // Only the application's port accepts links.
-                assertThat(status("http://127.0.0.1:" + managementPort + "/ha/link"))
-                        .isEqualTo(404);
                 assertThat(status("http://127.0.0.1:" + nodes.port("n1") + "/actuator/ha"))
                         .isEqualTo(404);
             }

@@ -6,6 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,12 +20,15 @@ import org.hatask.NoNodeAvailableException;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WhereDesk;
 import org.hatask.integration.WithoutLogin;
+import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -48,13 +54,13 @@ class ReachabilityTest {
         }
     }
 
-    static String status(TestNodes nodes, String id) throws Exception {
+    private static String status(TestNodes nodes, String id) throws Exception {
         URI uri = URI.create("http://127.0.0.1:" + nodes.port(id) + "/actuator/ha/status");
         return HTTP.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString())
                 .body();
     }
 
-    static void awaitStatus(TestNodes nodes, String id, String... parts) {
+    private static void awaitStatus(TestNodes nodes, String id, String... parts) {
         await().atMost(Duration.ofSeconds(90))
                 .pollInterval(Duration.ofMillis(300))
                 .untilAsserted(() -> assertThat(status(nodes, id)).contains(parts));
@@ -65,23 +71,30 @@ class ReachabilityTest {
     void withoutAnyLinkBothNodesNameTheAddressAndTheRemedyUntilThePortsAreMapped(CapturedOutput output)
             throws Exception {
         List<Integer> ports = FreePorts.several(2);
+        List<Integer> actual = FreePorts.several(2);
         try (TestNodes nodes = new TestNodes(Application.class)) {
-            nodes.start("n1", "ha.node.port=" + ports.get(0));
+            nodes.start("n1", mapping(ports.get(0), actual.get(0)));
             nodes.masterId();
-            nodes.start("n2", "ha.node.port=" + ports.get(1));
+            nodes.start("n2", mapping(ports.get(1), actual.get(1)));
             nodes.awaitAgreement();
-            String error = "from n2 at http://127.0.0.1:" + ports.get(0) + ": connection refused";
+            String error = "from n2 at tcp://127.0.0.1:" + ports.get(0) + ": connection refused";
 
-            awaitStatus(nodes, "n2", "is master and cannot be reached " + error, "stays master", "ha.node.port on n1");
-            awaitStatus(nodes, "n1", "cannot be reached " + error, "ha.node.port on n1", "ha.link.enabled=false");
+            awaitStatus(
+                    nodes,
+                    "n2",
+                    "is master and cannot be reached " + error,
+                    "stays master",
+                    "ha.link.announced-port on n1");
+            awaitStatus(
+                    nodes, "n1", "cannot be reached " + error, "ha.link.announced-port on n1", "ha.link.enabled=false");
             assertThat(status(nodes, "n2")).contains("ha.link.enabled=false").doesNotContain("elected");
             // One line on each node.
             assertThat(output.getOut().lines().filter(line -> line.contains(error) && line.contains("is running but")))
                     .hasSize(2)
-                    .allMatch(line -> line.contains("WARN") && line.contains("ha.node.port on n1"));
+                    .allMatch(line -> line.contains("WARN") && line.contains("ha.link.announced-port on n1"));
 
-            try (TcpProxy first = map(ports.get(0), nodes.port("n1"));
-                    TcpProxy second = map(ports.get(1), nodes.port("n2"))) {
+            try (TcpProxy first = map(ports.get(0), actual.get(0));
+                    TcpProxy second = map(ports.get(1), actual.get(1))) {
                 awaitStatus(nodes, "n1", "\"level\":\"OK\"");
                 awaitStatus(nodes, "n2", "\"level\":\"OK\"");
                 WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
@@ -104,6 +117,10 @@ class ReachabilityTest {
         }
     }
 
+    private static String[] mapping(int announced, int actual) {
+        return new String[] {"ha.link.announced-port=" + announced, "ha.link.port=" + actual};
+    }
+
     private static TcpProxy map(int announced, int actual) {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         return new TcpProxy(
@@ -117,7 +134,7 @@ class ReachabilityTest {
     void aWrongKeyIsDistinguishedFromAnotherNodeAtTheAddress() throws Exception {
         try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
             nodes.start("key", OTHER_KEY);
-            nodes.start("shared", "ha.node.port=" + nodes.port("n1"));
+            nodes.start("shared", mapping(nodes.linkUri("n1").getPort(), 0));
 
             awaitStatus(nodes, "key", "different cluster keys", "Set the same ha.security.key on key and");
             awaitStatus(nodes, "n1", "Set the same ha.security.key on key and n1", "same address is announced by n1");
@@ -125,22 +142,53 @@ class ReachabilityTest {
         }
     }
 
+    @Test
+    void aPortThatIsRejectedFromTheStartIsReportedAndDeposesNoMaster(CapturedOutput output) throws Exception {
+        assertClosedPortIsReportedAndTheMasterStays(FreePorts.one(), "connection refused", output);
+    }
+
     @Proof
     @Test
-    void withOneWayReachabilityCallsWorkAndBothNodesReportTheAddress() throws Exception {
-        try (TestNodes nodes = new TestNodes(Application.class).startAll("n1")) {
-            nodes.start("n2", "ha.node.scheme=https");
+    @EnabledOnOs(OS.LINUX)
+    void aPortThatIsDroppedIsReportedAndDeposesNoMaster(CapturedOutput output) throws Exception {
+        try (ServerSocket dropping = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            // Like a firewall, Linux drops connection attempts while the backlog is full.
+            assertThatExceptionOfType(SocketTimeoutException.class).isThrownBy(() -> {
+                for (int i = 0; i < 100; i++) {
+                    try (Socket socket = new Socket()) {
+                        socket.connect(dropping.getLocalSocketAddress(), 1000);
+                    }
+                }
+            });
 
+            assertClosedPortIsReportedAndTheMasterStays(dropping.getLocalPort(), "network policy", output);
+        }
+    }
+
+    /** The master can connect to the worker, which is the only witness that a cluster of two nodes needs. */
+    private static void assertClosedPortIsReportedAndTheMasterStays(int closed, String hint, CapturedOutput output)
+            throws Exception {
+        int workerPort = FreePorts.one();
+        try (TcpProxy toWorker = new TcpProxy(workerPort);
+                TestNodes nodes = new TestNodes(Application.class)) {
+            nodes.start("n1", mapping(closed, 0));
+            nodes.awaitAgreement();
+            long epoch = nodes.mastership("n1").heldEpoch();
+            nodes.start("n2", mapping(toWorker.port(), workerPort));
+
+            // A link that closes, followed by a failed connection, is also what the worker sees of a crash.
+            await().until(() ->
+                    !nodes.bean("n2", Engine.class).transport().links().isEmpty());
+            toWorker.cut();
+
+            String error = "cannot be reached from n2 at tcp://127.0.0.1:" + closed;
             for (String id : List.of("n1", "n2")) {
-                awaitStatus(
-                        nodes,
-                        id,
-                        "DEGRADED",
-                        "cannot be reached from n1 at https://127.0.0.1:" + nodes.port("n2"),
-                        "ha.node.scheme=http");
+                awaitStatus(nodes, id, "DEGRADED", error, hint);
                 assertThat(status(nodes, id)).doesNotContain("ha.link.enabled");
             }
-            WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
+            assertThat(output).contains("Node n1 is running but " + error);
+            WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
+            assertThat(nodes.mastership("n1").heldEpoch()).isPositive().isEqualTo(epoch);
         }
     }
 }

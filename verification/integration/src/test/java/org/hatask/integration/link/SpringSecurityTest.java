@@ -229,11 +229,9 @@ class SpringSecurityTest {
                 .startAll("n1", "n2");
 
         awaitCallsReachBoth();
-        for (String path :
-                List.of("/page", "/actuator/ha", "/ha", "/ha/links", "/ha/link/", "/ha/link/x", "/x/ha/link")) {
+        for (String path : List.of("/page", "/actuator/ha", "/ha")) {
             assertThat(status(path)).as(path).isEqualTo(401);
         }
-        assertThat(status("/ha/link")).isBetween(400, 499).isNotEqualTo(401);
         assertThat(status("/page", "alice")).isEqualTo(200);
         assertThat(status("/actuator/ha", "alice")).isEqualTo(200);
         // The login page and Spring Boot's default filter chain still exist.
@@ -260,7 +258,6 @@ class SpringSecurityTest {
         awaitCallsReachBoth();
         assertThat(status("/page")).isEqualTo(200);
         assertThat(status("/elsewhere", "olga")).isEqualTo(403);
-        assertThat(status("/ha/link/x", "olga")).isEqualTo(403);
         assertThat(status("/actuator/ha")).isEqualTo(401);
         assertThat(status("/actuator/ha", "udo")).isEqualTo(200);
 

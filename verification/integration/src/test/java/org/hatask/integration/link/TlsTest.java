@@ -12,10 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -88,23 +85,20 @@ class TlsTest {
         nodes.close();
     }
 
-    /** Returns the properties of an SSL bundle with the given name and key. */
-    private static List<String> bundle(String name, String key, String... trusted) throws Exception {
-        List<String> properties = new ArrayList<>();
-        String prefix = "spring.ssl.bundle.jks." + name + ".";
-        if (key != null) {
-            properties.add(prefix + "keystore.location=file:" + certificates.keyStore(key));
-            properties.add(prefix + "keystore.password=" + TestCertificates.PASSWORD);
-        }
-        if (trusted.length > 0) {
-            properties.add(prefix + "truststore.location=file:" + certificates.trustStore(trusted));
-            properties.add(prefix + "truststore.password=" + TestCertificates.PASSWORD);
-        }
-        return properties;
+    /** Returns the properties of an SSL bundle, and sets the given property to the name of that bundle. */
+    private static String[] bundle(String property, String key, String... trusted) throws Exception {
+        String prefix = "spring.ssl.bundle.jks.node.";
+        return new String[] {
+            property + "=node",
+            prefix + "keystore.location=file:" + certificates.keyStore(key),
+            prefix + "keystore.password=" + TestCertificates.PASSWORD,
+            prefix + "truststore.location=file:" + certificates.trustStore(trusted),
+            prefix + "truststore.password=" + TestCertificates.PASSWORD
+        };
     }
 
-    private static String[] with(List<String> properties, String... more) {
-        return Stream.concat(properties.stream(), Arrays.stream(more)).toArray(String[]::new);
+    private static String[] linkBundle(String key, String... trusted) throws Exception {
+        return bundle("ha.link.ssl.bundle", key, trusted);
     }
 
     /** Asserts that calls run locally while the node cannot reach any other node. */
@@ -114,61 +108,36 @@ class TlsTest {
         }
     }
 
-    private URI uri(String node) {
-        return nodes.bean(node, HaCluster.class).self().uri();
-    }
-
     private long links(String node) {
         return nodes.bean(node, Engine.class).transport().links().size();
     }
 
     @Test
-    void theServersOwnBundleCarriesTheLinksBothWays() throws Exception {
-        String[] tls = with(bundle("node", "node", "ca"), "server.ssl.bundle=node");
-        nodes.start("n1", tls);
-        nodes.start("n2", tls);
-        nodes.awaitAgreement();
+    void theWebServersBundleDoesNotApplyToLinksAndTheLogSaysSo(CapturedOutput output) throws Exception {
+        nodes.start("n1", bundle("server.ssl.bundle", "node", "ca"));
+        nodes.startAll("n2");
 
-        WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
         WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
-        assertThat(nodes.bean("n1", HaCluster.class).members())
-                .allSatisfy(node -> assertThat(node.uri().getScheme()).isEqualTo("https"));
+        assertThat(nodes.linkUri("n1")).hasScheme("tcp");
+        assertThat(output).containsOnlyOnce("Links use Noise alone");
     }
 
     @Test
-    void nodesThatRequireClientCertificatesReceiveTheOneOfTheLinksBundle() throws Exception {
-        List<String> bundles = new ArrayList<>(bundle("server", "node", "other-ca"));
-        bundles.addAll(bundle("links", "renewed", "ca"));
-        String[] tls =
-                with(bundles, "server.ssl.bundle=server", "server.ssl.client-auth=need", "ha.link.ssl.bundle=links");
-        nodes.start("n1", tls);
-        nodes.start("n2", tls);
+    void aCallerWithTheClusterKeyAlsoNeedsATrustedCertificate(CapturedOutput output) throws Exception {
+        nodes.start("n1", linkBundle("node", "ca"));
+        nodes.start("n2", linkBundle("renewed", "ca"));
         nodes.awaitAgreement();
 
-        WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
-        WhereDesk.awaitCallsReach(nodes, "n2", "n1", "n2");
-    }
-
-    @Test
-    void withoutTheRequiredClientCertificateThereIsNoLinkAndTheLogGivesARemedy(CapturedOutput output) throws Exception {
-        List<String> bundles = new ArrayList<>(bundle("server", "node", "ca"));
-        bundles.addAll(bundle("links", null, "ca"));
-        String[] tls =
-                with(bundles, "server.ssl.bundle=server", "server.ssl.client-auth=need", "ha.link.ssl.bundle=links");
-        nodes.start("n1", tls);
-        nodes.start("n2", tls);
-        nodes.awaitAgreement();
-
-        callsStayOn("n1", 10);
-        await().until(() ->
-                output.getOut().contains("if the peer requires client certificates, it must trust the certificate in"));
+        callsStayOn("n2", 10);
+        await().untilAsserted(() -> assertThat(output.getOut().lines())
+                .anyMatch(
+                        line -> line.contains(nodes.linkUri("n1").toString()) && line.contains("ha.link.ssl.bundle")));
         assertThat(links("n1")).isZero();
     }
 
     @Test
     void anInvalidCertificatePreventsTheLinkAndIsLoggedOnceWithARemedy(CapturedOutput output) throws Exception {
-        nodes.start("n1", with(bundle("node", "node", "ca"), "server.ssl.bundle=node"));
-        // These nodes can connect to n1, but n1 cannot connect to them.
+        nodes.start("n1", linkBundle("node", "ca"));
         Map<String, String> reasons = Map.of(
                 "expired", "the peer's TLS certificate has expired (NotAfter: ",
                 "renewed",
@@ -176,13 +145,13 @@ class TlsTest {
                 "elsewhere",
                         "the peer's TLS certificate is not valid for 127.0.0.1; issue a certificate with that subject alternative name");
         for (String bad : reasons.keySet()) {
-            nodes.start(bad, with(bundle("node", bad, "ca"), "server.ssl.bundle=node"));
+            nodes.start(bad, linkBundle(bad, "ca"));
         }
         nodes.awaitAgreement();
 
         Map<String, String> lines = new HashMap<>();
-        reasons.forEach(
-                (bad, reason) -> lines.put(bad, "Cannot open a link to " + bad + " (" + uri(bad) + "): " + reason));
+        reasons.forEach((bad, reason) ->
+                lines.put(bad, "Cannot open a link to " + bad + " at " + nodes.linkUri(bad) + ": " + reason));
         await().until(() -> {
             nodes.bean("n1", WhereDesk.class).where();
             return lines.values().stream().allMatch(line -> output.getOut().contains(line));
@@ -200,19 +169,17 @@ class TlsTest {
     }
 
     @Test
-    void withABundleForTheLinksNothingGoesToANodeWithoutTls(CapturedOutput output) throws Exception {
-        List<String> bundles = new ArrayList<>(bundle("server", "node", "ca"));
-        bundles.addAll(bundle("links", null, "ca"));
-        nodes.start("n1", with(bundles, "server.ssl.bundle=server", "ha.link.ssl.bundle=links"));
-        nodes.start("n2", "ha.node.master-eligible=false");
-        nodes.awaitAgreement();
+    void aNodeWithTlsAndANodeWithoutHaveNoLink(CapturedOutput output) throws Exception {
+        nodes.start("n1", linkBundle("node", "ca"));
+        nodes.startAll("n2");
 
         callsStayOn("n1", 10);
+        callsStayOn("n2", 10);
 
         await().untilAsserted(() -> assertThat(output)
-                .contains("Cannot open a link to n2 ("
-                        + uri("n2")
-                        + "): the peer's address does not use TLS, but ha.link.ssl.bundle on this node requires TLS"));
+                .contains(
+                        "Cannot open a link to n2 at " + nodes.linkUri("n2"),
+                        "only one of the two nodes has ha.link.ssl.bundle"));
     }
 
     @Test
@@ -230,7 +197,7 @@ class TlsTest {
             prefix + "truststore.certificate=file:" + live.resolve("ca.crt"),
             prefix + "reload-on-update=true",
             "spring.ssl.bundle.watch.file.quiet-period=200ms",
-            "server.ssl.bundle=node"
+            "ha.link.ssl.bundle=node"
         };
         nodes.start("n1", tls);
         nodes.awaitAgreement();
@@ -243,7 +210,7 @@ class TlsTest {
                 certificates.certificatePem("other-ca"));
         await().until(() -> shownBy("n1").equals(certificates.certificate("renewed")));
         // Node n2 has only the new certificates, so n1 must have reloaded both its certificate and its trust store.
-        nodes.start("n2", with(bundle("new", "renewed", "other-ca"), "server.ssl.bundle=new"));
+        nodes.start("n2", linkBundle("renewed", "other-ca"));
         nodes.awaitAgreement();
 
         WhereDesk.awaitCallsReach(nodes, "n1", "n1", "n2");
@@ -262,9 +229,9 @@ class TlsTest {
         }
     }
 
-    /** Returns the certificate that the node's server presents to clients. */
+    /** Returns the certificate that the node's link port presents to clients. */
     private Certificate shownBy(String node) throws Exception {
-        URI uri = uri(node);
+        URI uri = nodes.linkUri(node);
         SSLContext curious = SSLContext.getInstance("TLS");
         curious.init(null, new TrustManager[] {new TrustsAll()}, null);
         try (SSLSocket socket = (SSLSocket) curious.getSocketFactory().createSocket(uri.getHost(), uri.getPort())) {

@@ -6,8 +6,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.link.LinklessApplication.status;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -152,9 +150,7 @@ class WithoutLinksTest {
             assertThat(Operator.read(nodes.node(id), "members").findValuesAsText("links"))
                     .containsExactly("NONE", "NONE");
             assertThat(nodes.bean(id, Engine.class).transport().links()).isEmpty();
-            URI link = URI.create("http://localhost:" + nodes.port(id) + "/ha/link");
-            assertThat(((HttpURLConnection) link.toURL().openConnection()).getResponseCode())
-                    .isEqualTo(404);
+            assertThat(nodes.linkUri(id)).isNull();
         }
     }
 

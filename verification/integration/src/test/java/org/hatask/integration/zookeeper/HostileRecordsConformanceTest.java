@@ -150,6 +150,7 @@ abstract class HostileRecordsConformanceTest {
                 "id", "\"" + id + "\"",
                 "incarnation", "\"abc\"",
                 "uri", "\"http://127.0.0.1:1\"",
+                "linkUri", "\"tcp://127.0.0.1:1\"",
                 "state", "\"UP\"",
                 "masterEligible", "true",
                 "acceptsTasks", "true",
@@ -183,6 +184,8 @@ abstract class HostileRecordsConformanceTest {
         kinds.put("an address of a file", member("odd", "uri", "\"file:///etc/passwd\""));
         kinds.put("an address that is none", member("odd", "uri", "\"http://127.0.0.1:99999\""));
         kinds.put("an address with a user", member("odd", "uri", "\"http://a:b@127.0.0.1:1\""));
+        kinds.put("a link address of a file", member("odd", "linkUri", "\"file:///etc/passwd\""));
+        kinds.put("a link address without a port", member("odd", "linkUri", "\"tcp://127.0.0.1\""));
         kinds.put("a negative weight", member("odd", "weight", "-1"));
         kinds.put("too much weight", member("odd", "weight", "99999999999999999999"));
         kinds.put("an unknown state", member("odd", "state", "\"SUPERIOR\""));

@@ -39,11 +39,7 @@ class ClusterKeyLookupTest {
     static class Settings {}
 
     @Configuration(proxyBeanMethods = false)
-    @ImportAutoConfiguration({
-        HaAutoConfiguration.class,
-        HaCoordinationAutoConfiguration.class,
-        HaLinkAutoConfiguration.class
-    })
+    @ImportAutoConfiguration({HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class})
     static class Application {}
 
     @TempDir

@@ -53,8 +53,8 @@ class CoexistenceTest {
                     "ha.zookeeper.connection-timeout=10ms",
                     "spring.cloud.discovery.client.simple.instances.shop[0].uri=http://shop.example:81");
 
-    private final WebApplicationContextRunner withStarter = application.withConfiguration(AutoConfigurations.of(
-            HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class, HaLinkAutoConfiguration.class));
+    private final WebApplicationContextRunner withStarter = application.withConfiguration(
+            AutoConfigurations.of(HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class));
 
     @Test
     void theRestClientUsesTheSameHttpClientAsWithout() {
@@ -100,10 +100,8 @@ class CoexistenceTest {
     @Test
     void theNodeStartsWithNothingOfSpringCloudConfigured() {
         new WebApplicationContextRunner()
-                .withConfiguration(AutoConfigurations.of(
-                        HaAutoConfiguration.class,
-                        HaCoordinationAutoConfiguration.class,
-                        HaLinkAutoConfiguration.class))
+                .withConfiguration(
+                        AutoConfigurations.of(HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class))
                 .withPropertyValues(
                         TestNodes.KEY,
                         "ha.zookeeper.connect-string=127.0.0.1:1",

@@ -40,7 +40,6 @@ public class HaMetricsAutoConfigurationTest {
             .withConfiguration(AutoConfigurations.of(
                     HaAutoConfiguration.class,
                     HaCoordinationAutoConfiguration.class,
-                    HaLinkAutoConfiguration.class,
                     HaMetricsAutoConfiguration.class,
                     HaTaskStoreAutoConfiguration.class,
                     ApplicationAvailabilityAutoConfiguration.class,

@@ -73,7 +73,6 @@ class HaStandbyAutoConfigurationTest {
             .withConfiguration(AutoConfigurations.of(
                     HaAutoConfiguration.class,
                     HaCoordinationAutoConfiguration.class,
-                    HaLinkAutoConfiguration.class,
                     HaStandbyAutoConfiguration.class,
                     HaEndpointAutoConfiguration.class,
                     TaskExecutionAutoConfiguration.class,

@@ -59,6 +59,7 @@ class MistakesTest {
             Map.entry("ha.jdbc.initialize-schema", "sometimes"),
             Map.entry("ha.limits.erp.concurrency", "many"),
             Map.entry("ha.limits.erp.concurency", "5"),
+            Map.entry("ha.link.address", "a b"),
             Map.entry("ha.node.host", "a b"),
             Map.entry("ha.node.id", "a/b"),
             Map.entry("ha.node.scheme", "ftp"),

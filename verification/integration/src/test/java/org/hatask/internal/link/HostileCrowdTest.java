@@ -47,8 +47,8 @@ class HostileCrowdTest {
     private static final int RATE = Integer.getInteger("ha.hostile.rate", 500);
     private static final int CALLERS = 16;
 
-    /** The number of concurrent handshakes allowed for the two nodes. The attackers' handshakes fail before they get a connection. */
-    private static final int HONEST = 4;
+    /** The number of unfinished handshakes at which a node drops the oldest one. */
+    private static final int MAX_HANDSHAKES = 256;
 
     static class Desk {
 
@@ -84,7 +84,7 @@ class HostileCrowdTest {
     static void start() throws Exception {
         nodes = new TestNodes(Application.class);
         nodes.start("caller", "ha.node.accepts-tasks=false", "ha.node.master-eligible=false");
-        nodes.start("n1", "server.tomcat.max-connections=20000", "server.tomcat.accept-count=1000");
+        nodes.start("n1");
         nodes.awaitAgreement();
         attacked = nodes.bean("n1", Engine.class).transport();
         target = nodes.bean("n1", ClusterParts.class).state().view().self();
@@ -122,7 +122,7 @@ class HostileCrowdTest {
         JavaProcess crowd = strangers("idle", CONNECTIONS, 0);
         try {
             CompletableFuture<String> open = line(crowd);
-            assertThat(highestUndecidedUntil(open::isDone)).isLessThanOrEqualTo(HONEST);
+            assertThat(highestUndecidedUntil(open::isDone)).isLessThanOrEqualTo(MAX_HANDSHAKES);
             assertThat(open.join()).isEqualTo(String.valueOf(CONNECTIONS));
             assertOnlyHonestCallsRunAndNoneFails();
             await().until(() -> attacked.acceptor().pendingHandshakes() == 0);
@@ -137,7 +137,7 @@ class HostileCrowdTest {
         JavaProcess crowd = strangers("handshakes", HANDSHAKES, RATE);
         try {
             CompletableFuture<String> made = line(crowd);
-            assertThat(highestUndecidedUntil(made::isDone)).isLessThanOrEqualTo(HONEST);
+            assertThat(highestUndecidedUntil(made::isDone)).isLessThanOrEqualTo(MAX_HANDSHAKES);
             assertThat(made.join()).isEqualTo(HANDSHAKES + " bad handshakes");
         } finally {
             crowd.stopByClosingInput(Duration.ofSeconds(20));
@@ -152,7 +152,7 @@ class HostileCrowdTest {
                 .lightweight()
                 .arguments(
                         what,
-                        target.uri().toString(),
+                        target.linkUri().toString(),
                         target.id(),
                         target.incarnation(),
                         String.valueOf(count),

@@ -62,6 +62,7 @@ public final class CampaignCluster implements AutoCloseable {
 
     private final Map<String, ShiftedClock> clocks = new HashMap<>();
     private final Map<String, Integer> nodePorts = new HashMap<>();
+    private final Map<String, Integer> linkPorts = new HashMap<>();
     private final Map<String, int[]> serverPorts = new HashMap<>();
     private final int databasePort = FreePorts.one();
 
@@ -220,11 +221,12 @@ public final class CampaignCluster implements AutoCloseable {
         Optional<Path> shiftedClock = ShiftedClock.library(directory);
         for (String node : nodes()) {
             nodePorts.put(node, FreePorts.one());
+            linkPorts.put(node, FreePorts.one());
         }
         for (String node : nodes()) {
             for (String peer : nodes()) {
                 if (!peer.equals(node)) {
-                    addRoutes(node, peer, 11, nodePorts.get(peer));
+                    addRoutes(node, peer, 11, linkPorts.get(peer));
                     if (setup.ensemble() == Ensemble.EMBEDDED) {
                         addRoutes(node, peer, 11, serverPorts.get(peer));
                     }
@@ -262,6 +264,7 @@ public final class CampaignCluster implements AutoCloseable {
     private JavaProcess nodeProcess(String node) throws IOException {
         List<String> args = new ArrayList<>(List.of(
                 "--server.port=" + nodePorts.get(node),
+                "--ha.link.port=" + linkPorts.get(node),
                 "--ha.node.id=" + node,
                 "--ha.node.host=" + node,
                 "--ha.security.key=" + KEY,

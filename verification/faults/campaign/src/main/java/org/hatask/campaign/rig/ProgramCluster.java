@@ -65,6 +65,7 @@ public final class ProgramCluster implements AutoCloseable {
                         "ha.zookeeper.connect-string=127.0.0.1:" + zooKeeperPort, "ha.zookeeper.auth=programs:secret");
         List<String> own = List.of(
                 "server.port=" + port(node),
+                "ha.link.port=" + FreePorts.one(),
                 "spring.datasource.url="
                         + database.url().replace(":" + database.port() + "/", ":" + route.port() + "/"),
                 "ha.security.key=" + CampaignCluster.KEY,

@@ -69,6 +69,7 @@ public final class SoakCluster implements AutoCloseable {
     private JavaProcess node(String name, String mainClass, int port, List<String> more) {
         List<String> args = new ArrayList<>(List.of(
                 "--server.port=" + port,
+                "--ha.link.port=" + (port == 0 ? 0 : FreePorts.one()),
                 "--ha.node.host=127.0.0.1",
                 "--ha.security.key=" + CampaignCluster.KEY,
                 "--ha.zookeeper.connect-string=127.0.0.1:" + zooKeeperPort,

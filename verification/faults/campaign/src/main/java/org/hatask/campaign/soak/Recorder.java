@@ -18,7 +18,7 @@ final class Recorder {
             "org.hatask.",
             "org.apache.curator.",
             "org.apache.zookeeper.",
-            "org.apache.tomcat.websocket.",
+            "io.netty.channel.socket.",
             "io.github.resilience4j.");
 
     /** Other classes are tracked only after they reach this number of instances. */

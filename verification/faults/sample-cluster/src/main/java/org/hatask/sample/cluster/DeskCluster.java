@@ -48,7 +48,7 @@ final class DeskCluster implements AutoCloseable {
                     if (h2 != null) {
                         properties.addAll(database.nodeArguments());
                     }
-                    return new NodeProcess(id(i), ports.node(i), directory, program, properties, client);
+                    return new NodeProcess(id(i), ports.node(i), ports.link(i), directory, program, properties, client);
                 })
                 .toList();
     }

@@ -35,7 +35,14 @@ final class NodeProcess implements AutoCloseable {
         static final Program DESK = new Program(PricingDeskApplication.class.getName(), List.of());
     }
 
-    NodeProcess(String id, int port, Path directory, Program program, List<String> properties, DeskClient client) {
+    NodeProcess(
+            String id,
+            int port,
+            int linkPort,
+            Path directory,
+            Program program,
+            List<String> properties,
+            DeskClient client) {
         this.disk = directory.resolve(id + ".disk");
         this.process = DeskCluster.jvm(id, program.mainClass(), directory)
                 .options(program.jvmOptions())
@@ -44,7 +51,8 @@ final class NodeProcess implements AutoCloseable {
                         "--ha.node.host=127.0.0.1",
                         "--desk.disk=" + disk,
                         "--server.address=127.0.0.1",
-                        "--server.port=" + port)
+                        "--server.port=" + port,
+                        "--ha.link.port=" + linkPort)
                 .arguments(properties)
                 // Other users of the machine can read the arguments of a process, but not its environment.
                 .environment(Map.of("HA_SECURITY_KEY", KEY))

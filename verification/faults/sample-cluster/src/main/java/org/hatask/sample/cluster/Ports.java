@@ -4,8 +4,8 @@ import java.util.stream.IntStream;
 import org.hatask.support.process.FreePorts;
 
 /**
- * The ports of a cluster, as offsets from a base port: nodes at 0–2, the database at 10, the embedded quorum at 11–33, and an
- * external ZooKeeper at 40.
+ * The ports of a cluster, as offsets from a base port: web servers at 0–2, links at 3–5, the database at 10, the embedded
+ * quorum at 11–33, and an external ZooKeeper at 40.
  */
 record Ports(int base) {
 
@@ -29,6 +29,10 @@ record Ports(int base) {
 
     int node(int index) {
         return base + index;
+    }
+
+    int link(int index) {
+        return base + NODES + index;
     }
 
     int database() {
@@ -56,8 +60,8 @@ record Ports(int base) {
         IntStream all = IntStream.concat(
                 IntStream.of(database()),
                 IntStream.range(0, NODES)
-                        .flatMap(i ->
-                                IntStream.of(node(i), zooKeeperClient(i), zooKeeperPeer(i), zooKeeperElection(i))));
+                        .flatMap(i -> IntStream.of(
+                                node(i), link(i), zooKeeperClient(i), zooKeeperPeer(i), zooKeeperElection(i))));
         all.sorted().forEach(this::requireFree);
     }
 

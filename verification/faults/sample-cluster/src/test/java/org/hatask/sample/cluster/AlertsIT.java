@@ -83,7 +83,8 @@ class AlertsIT extends ProcessTest {
         List<String> properties = new ArrayList<>(
                 List.of("--ha.cluster=another", "--ha.zookeeper.connect-string=" + zooKeeper.connectString()));
         properties.addAll(cluster.database().nodeArguments());
-        return new NodeProcess("stray", port, directory, program(TroubleNode.class), properties, client);
+        return new NodeProcess(
+                "stray", port, FreePorts.one(), directory, program(TroubleNode.class), properties, client);
     }
 
     private void durableTasksGoWrong() throws Throwable {

@@ -110,7 +110,13 @@ class BusyDayIT extends ProcessTest {
         List<NodeProcess> nodes = new ArrayList<>();
         for (int i = 0; i < 2; i++) {
             NodeProcess node = open(new NodeProcess(
-                    "n" + i, ports.node(i), directory, program(BusyNode.class), properties, new DeskClient(TIMEOUT)));
+                    "n" + i,
+                    ports.node(i),
+                    ports.link(i),
+                    directory,
+                    program(BusyNode.class),
+                    properties,
+                    new DeskClient(TIMEOUT)));
             open(() -> System.out.println(node.process().logTail()));
             node.start();
             nodes.add(node);

@@ -99,7 +99,7 @@ abstract class ProcessTest {
                 "--ha.jdbc.initialize-schema=always"));
         properties.addAll(moreProperties);
         NodeProcess node = open(new NodeProcess(
-                id, freePorts().node(0), directory, program(main), properties, new DeskClient(TIMEOUT)));
+                id, FreePorts.one(), FreePorts.one(), directory, program(main), properties, new DeskClient(TIMEOUT)));
         open(() -> System.out.println(node.process().logTail()));
         node.start();
         node.awaitReady(TIMEOUT);

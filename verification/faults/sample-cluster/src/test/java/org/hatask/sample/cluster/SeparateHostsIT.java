@@ -22,7 +22,6 @@ import org.hatask.support.Polling;
 import org.hatask.support.Proof;
 import org.hatask.support.net.NetworkNamespace;
 import org.hatask.support.process.JavaProcess;
-import org.hatask.support.process.Programs;
 import org.hatask.support.process.UnpackedJar;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -86,7 +85,7 @@ class SeparateHostsIT {
 
         await("the status names the address and the property", () -> {
             String status = second.ha("status").toString();
-            return status.contains("172.17.0.2:8080") && status.contains("ha.node.host");
+            return status.contains("172.17.0.2:7820") && status.contains("ha.node.host");
         });
         awaitMaster();
         assertThat(second.id()).isNotEqualTo(first.id());
@@ -98,9 +97,10 @@ class SeparateHostsIT {
     void containersCallEachOtherThroughMappedPorts() throws Exception {
         for (int i = 1; i <= 2; i++) {
             NetworkNamespace host = host(i);
-            host.addRule("nat", "prerouting", "ip daddr " + address(i) + " tcp dport 9001 dnat to 172.17.0.2:8080");
+            host.addRule("nat", "prerouting", "ip daddr " + address(i) + " tcp dport 9002 dnat to 172.17.0.2:7820");
             Map<String, String> variables = Recipes.composeVariables();
-            variables.putAll(Map.of("HA_NODE_HOST", address(i), "HA_NODE_PORT", "9001"));
+            variables.putAll(
+                    Map.of("HA_NODE_HOST", address(i), "HA_NODE_PORT", "9001", "HA_LINK_ANNOUNCEDPORT", "9002"));
             start(host.container(), variables);
         }
 
@@ -109,27 +109,23 @@ class SeparateHostsIT {
     }
 
     @Test
-    void serversCallEachOtherThroughAReverseProxy() throws Exception {
-        String nginx = Programs.assumeInstalled("nginx");
+    void serversNeedOnlyTheLinkPort() throws Exception {
+        router.addRule("filter", "forward", "tcp dport != 7820 tcp sport != 7820 drop");
         for (int i = 1; i <= 2; i++) {
-            NetworkNamespace host = host(i);
-            Path configuration = Files.writeString(
-                    directory.resolve("nginx" + i + ".conf"),
-                    "daemon off; master_process off; pid nginx%d.pid; events {} http { access_log off; %s }"
-                            .formatted(i, Recipes.block("nginx", "proxy_pass")));
-            host.start(
-                    "nginx" + i,
-                    JavaProcess.program(List.of(
-                            nginx, "-e", "stderr", "-p", directory.toString(), "-c", configuration.toString())));
             Map<String, String> variables = Recipes.variables("HA_NODE_ID=");
             variables.putAll(Map.of(
-                    "HA_NODE_ID", "server" + i,
-                    "HA_NODE_HOST", address(i),
-                    "HA_NODE_PORT", "9001",
-                    "SERVER_ADDRESS", "127.0.0.1",
+                    "HA_NODE_ID",
+                    "server" + i,
+                    "HA_NODE_HOST",
+                    address(i),
+                    "HA_LINK_ADDRESS",
+                    address(i),
+                    "SERVER_ADDRESS",
+                    "127.0.0.1",
                     // No process listens at this outgoing proxy.
-                    "JAVA_TOOL_OPTIONS", "-Dhttp.proxyHost=10.0.1.1 -Dhttp.proxyPort=3128"));
-            start(host, variables);
+                    "JAVA_TOOL_OPTIONS",
+                    "-Dhttp.proxyHost=10.0.1.1 -Dhttp.proxyPort=3128"));
+            start(host(i), variables);
         }
 
         assertCallsCrossTheNetwork();
