@@ -771,8 +771,6 @@ public record HaProperties(
      *     considered unreachable
      * @param connectTimeout timeout for connecting and authenticating with the cluster key
      * @param maxMessageSize maximum size of a message, which limits arguments and results
-     * @param ssl TLS settings of links use the JVM's HTTP proxy, such as http.proxyHost. By default they connect
-     *     directly
      * @param ssl TLS settings of links
      */
     public record LinkProperties(
@@ -821,7 +819,7 @@ public record HaProperties(
     }
 
     /**
-     * TLS properties of outgoing links.
+     * TLS properties of links.
      *
      * @param bundle name of the SSL bundle with this node's key and the trusted certificates. If set, links require
      *     mutual TLS. By default, only the cluster key authenticates and encrypts links
