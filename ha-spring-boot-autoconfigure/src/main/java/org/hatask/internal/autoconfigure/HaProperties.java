@@ -781,7 +781,6 @@ public record HaProperties(
             @DefaultValue("1s") Duration heartbeatInterval,
             @DefaultValue("2s") Duration connectTimeout,
             @DefaultValue("16MB") DataSize maxMessageSize,
-
             @DefaultValue LinkSsl ssl)
             implements LinkPort.PortSettings {
 

@@ -33,9 +33,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * An authenticated connection to another node, the <em>peer</em>, which carries task calls in both
- * directions. The link is <em>dialled</em> if this node opened it, and <em>accepted</em> if the peer did. Each message on the connection contains one or more
- * {@link Frame}s. A <em>pending</em> call is a call of this node that awaits its response, and an <em>incoming</em>
- * call is a call of the peer that this node has not answered yet.
+ * directions. The link is <em>dialled</em> if this node opened it, and <em>accepted</em> if the peer did.
+ *
+ * <p>Each message on the connection contains one or more {@link Frame}s. A <em>pending</em> call is a call of this node
+ * that awaits its response, and an <em>incoming</em> call is a call of the peer that this node has not answered yet.
  *
  * <p>A link is created after the {@link Handshake} and is never reopened. Closing completes each pending call with
  * {@link Outcome.NotSent}, or with {@link Outcome.Unknown} if the call may have reached the peer. The incoming calls
@@ -590,9 +591,8 @@ final class Link {
     }
 
     /**
-     * Applies a shorter timeout after another link to the same peer has timed out. The limit is
-     * one interval below the normal timeout, because the last
-     * heartbeats on the two links may have arrived up to one interval apart.
+     * Applies a shorter timeout after another link to the same peer has timed out. The limit is one interval below the
+     * normal timeout, because the last heartbeats on the two links may have arrived up to one interval apart.
      */
     void closeIfAlsoTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());

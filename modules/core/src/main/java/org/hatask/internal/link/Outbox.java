@@ -60,7 +60,6 @@ public final class Outbox {
      * @param onFailure called when a message cannot be sent
      */
     Outbox(Wire wire, CipherState cipher, LinkMemoryBudget.PeerAccount memory, Consumer<Throwable> onFailure) {
-
         this.wire = wire;
         this.cipher = cipher;
         this.memory = memory;

@@ -3,6 +3,7 @@ package org.hatask.internal.coordination.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -71,6 +72,19 @@ class RecordCodecTest {
                 .contains("has another signature");
         assertThat(RecordCodec.readNode(json).orElseThrow().findIncompatibility("desk.value", "(int)double"))
                 .contains("has no such task");
+    }
+
+    @Test
+    void aMemberRecordHasOnlyAValidLinkAddress() {
+        for (String valid : List.of("tcp://h:7820", "tls://[::1]:7820")) {
+            Node node = node().withLinkUri(URI.create(valid));
+            assertThat(RecordCodec.readNode(RecordCodec.write(node))).contains(node);
+        }
+        for (String invalid : List.of("http://h:7820", "tcp://h", "tcp://h:70000", "tcp:h", "h")) {
+            assertThat(RecordCodec.readNode(RecordCodec.write(node().withLinkUri(URI.create(invalid)))))
+                    .as(invalid)
+                    .isEmpty();
+        }
     }
 
     @Test
