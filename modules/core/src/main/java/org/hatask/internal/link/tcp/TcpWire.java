@@ -2,6 +2,7 @@ package org.hatask.internal.link.tcp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.socket.DuplexChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.NotSslRecordException;
@@ -37,7 +38,10 @@ public final class TcpWire extends ByteToMessageDecoder implements Wire {
     private static final long LINGER_SECONDS = 1;
 
     private final SocketChannel socket;
-    private final NioSocketChannel channel;
+
+    /** Declared as an interface, because the signatures in {@link NioSocketChannel} differ between Netty 4.1 and 4.2. */
+    private final DuplexChannel channel;
+
     private final LinkEndpoint endpoint;
     private final boolean usesTls;
 
@@ -52,7 +56,7 @@ public final class TcpWire extends ByteToMessageDecoder implements Wire {
         channel.pipeline().addLast(this);
     }
 
-    NioSocketChannel channel() {
+    DuplexChannel channel() {
         return channel;
     }
 
