@@ -231,7 +231,6 @@ final class LinkDialler {
             if (!error.expected()) {
                 warn(reason);
             }
-            abandon();
             log.debug("Cannot open a link to {}: {}", describeTarget(), reason);
             boolean refused = error.failure() == DialFailure.REFUSED;
             if (refused) {
@@ -248,6 +247,8 @@ final class LinkDialler {
                 waitingCalls.forEach(
                         call -> call.completeNotSent("no connection to " + describeTarget() + ": " + reason, refused));
             }
+            // Last, so that an error while closing cannot leave the dial unfinished for ever.
+            abandon();
         }
     }
 }
