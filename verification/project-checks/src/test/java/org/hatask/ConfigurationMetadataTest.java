@@ -54,7 +54,7 @@ class ConfigurationMetadataTest {
             "ha.zookeeper.auth",
             "ha.zookeeper.connect-string");
 
-    /** Names of spans, tags and log keys, which look like properties. */
+    /** Names of spans, tags, log keys and the link protocol, which look like properties. */
     private static final Set<String> OTHER_NAMES = Set.of(
             "ha.attempt",
             "ha.caller",
@@ -68,6 +68,7 @@ class ConfigurationMetadataTest {
             "ha.task.id",
             "ha.task.name",
             "ha.task.role",
+            "ha.v1",
             "ha.where");
 
     private static final Map<String, JsonNode> properties = new TreeMap<>();

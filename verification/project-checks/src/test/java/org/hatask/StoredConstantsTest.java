@@ -42,7 +42,7 @@ class StoredConstantsTest {
             durable.schedule.CoordinatedSchedule durable.schedule.Schedule
             durable.submit.FailureSnapshot durable.submit.OnFailure
             jdbc.coordination.RecordsJson$StoredRecord
-            link.DialCause link.protocol.CloseCode link.protocol.Frame
+            link.DialCause link.protocol.Frame
             masteronly.ComponentStatus$ComponentState
             tracing.PropagatedContext$ValueKind
             value.ScheduleValue$RunValue value.TimingValue
