@@ -179,11 +179,14 @@ final class LinkDialler {
         }
 
         @Override
+        @Nullable
         Link continueHandshake(Wire wire, ByteBuffer message) throws Handshake.FailedException {
             Handshake.Dialler.VerifiedAnswer answer =
                     Objects.requireNonNull(handshake).verifyAnswer(message);
+            if (!finished.compareAndSet(false, true)) {
+                return null; // The timeout came first, and closes the connection.
+            }
             wire.send(ByteBuffer.wrap(answer.confirmation()), problem -> {});
-            finished.set(true);
             warningThrottle.reset(PeerId.of(target));
             Link link = registry.establish(answer.agreement(), true, wire);
             // Finish the dial only after the link is registered. Otherwise a call in between would start a second dial.

@@ -27,7 +27,7 @@ public abstract class LinkEndpoint {
     /** Returns the size limit of the peer's next handshake message, in bytes. */
     abstract int maxHandshakeMessage();
 
-    /** Handles a handshake message of the peer. Returns the link, or null if the handshake needs another message. */
+    /** Handles a handshake message of the peer. Returns the link, or null if the handshake is not complete. */
     abstract @Nullable Link continueHandshake(Wire wire, ByteBuffer message) throws FailedException;
 
     /** Reports that the peer has sent an invalid handshake message. The wire is closed afterwards. */
