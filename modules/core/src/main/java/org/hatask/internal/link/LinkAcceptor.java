@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Accepts the links (authenticated connections) that other nodes open. The client must first send a <em>greeting</em>,
- * the first message of the {@link Handshake}. A connection that does not authenticate uses a few kilobytes of memory, and
+ * the first message of the {@link Handshake}. A connection that does not authenticate uses little memory, and
  * is closed after the connect timeout. At the limit of such connections, a new one replaces the oldest one without a
  * valid greeting, so that silent clients cannot keep the nodes out.
  *

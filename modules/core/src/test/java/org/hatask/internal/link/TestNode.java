@@ -16,6 +16,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
+import org.hatask.internal.link.tcp.LinkTls;
 import org.hatask.internal.link.tcp.TcpConnector;
 
 /** A node with a real link port. */
@@ -35,10 +36,10 @@ public final class TestNode implements AutoCloseable {
     private final int port;
     private volatile Node node;
 
-    private TestNode(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks) {
+    private TestNode(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks, LinkTls tls) {
         this.tasks = tasks;
         this.node = node(id, 1);
-        this.connector = new TcpConnector(settings, null);
+        this.connector = new TcpConnector(settings, tls);
         this.transport = new LinkTransport(
                 cluster,
                 () -> node,
@@ -65,7 +66,11 @@ public final class TestNode implements AutoCloseable {
     }
 
     static TestNode start(String id, String cluster, ClusterKeys keys, LinkSettings settings, TestTasks tasks) {
-        return new TestNode(id, cluster, keys, settings, tasks);
+        return new TestNode(id, cluster, keys, settings, tasks, null);
+    }
+
+    static TestNode startWithTls(String id, LinkTls tls) {
+        return new TestNode(id, "test", ClusterKeys.of(KEY), LONG_TIMEOUTS, new TestTasks(), tls);
     }
 
     static LinkSettings withLongHeartbeatTimeout(Duration connectTimeout) {
@@ -126,7 +131,7 @@ public final class TestNode implements AutoCloseable {
 
     /** Advertises the port of a proxy from now on, and returns the node with the new address. */
     Node advertisePort(int port) {
-        node = node(node, port);
+        node = node.withLinkUri(URI.create(connector.scheme() + "://localhost:" + port));
         return node;
     }
 

@@ -46,8 +46,11 @@ public final class TcpConnector implements Connector {
     private final LinkSettings settings;
     private final @Nullable LinkTls tls;
 
-    /** Computes the TLS handshakes, so that those of strangers do not delay the established links. */
-    private final ExecutorService tlsThread;
+    /** Computes the TLS handshakes of accepted connections, so that strangers do not delay the established links. */
+    private final ExecutorService acceptorTlsThread;
+
+    /** Computes the TLS handshakes of this node's dials, which must not wait behind those of strangers. */
+    private final ExecutorService diallerTlsThread = EngineThreads.newSerialExecutor("ha-link-tls-dial-");
 
     private final ThreadFactory loopThreads = EngineThreads.numbered("ha-link-io-");
     private final List<EventLoop> loops = new ArrayList<>();
@@ -61,13 +64,13 @@ public final class TcpConnector implements Connector {
         this.settings = settings;
         this.tls = tls;
         // A full queue drops its oldest job, as the acceptor drops its oldest connection.
-        this.tlsThread = new ThreadPoolExecutor(
+        this.acceptorTlsThread = new ThreadPoolExecutor(
                 0,
                 1,
                 10,
                 TimeUnit.SECONDS,
                 new ArrayBlockingQueue<>(settings.maxHandshakes()),
-                EngineThreads.numbered("ha-link-tls-"),
+                EngineThreads.numbered("ha-link-tls-accept-"),
                 new ThreadPoolExecutor.DiscardOldestPolicy());
     }
 
@@ -140,7 +143,7 @@ public final class TcpConnector implements Connector {
     }
 
     private SslHandler newTlsHandler(SSLEngine engine) {
-        SslHandler handler = new SslHandler(engine, tlsThread);
+        SslHandler handler = new SslHandler(engine, engine.getUseClientMode() ? diallerTlsThread : acceptorTlsThread);
         // The connect timeout covers both handshakes.
         handler.setHandshakeTimeoutMillis(0);
         return handler;
@@ -174,7 +177,8 @@ public final class TcpConnector implements Connector {
         long deadline = System.nanoTime() + settings.flushTimeout().toNanos();
         channels.forEach(channel ->
                 channel.closeFuture().awaitUninterruptibly(deadline - System.nanoTime(), TimeUnit.NANOSECONDS));
-        tlsThread.shutdownNow();
+        acceptorTlsThread.shutdownNow();
+        diallerTlsThread.shutdownNow();
         synchronized (this) {
             closed = true;
             loops.forEach(loop -> loop.shutdownGracefully(0, 0, TimeUnit.SECONDS));

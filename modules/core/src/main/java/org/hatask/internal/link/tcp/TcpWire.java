@@ -51,7 +51,7 @@ public final class TcpWire extends ByteToMessageDecoder implements Wire {
         this.endpoint = endpoint;
         this.usesTls = tls != null;
         if (tls != null) {
-            channel.pipeline().addLast(tls);
+            channel.pipeline().addLast(new TlsInputLimit(endpoint), tls);
         }
         channel.pipeline().addLast(this);
     }
