@@ -17,6 +17,8 @@ import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.masters.LedgerNode;
 import org.hatask.benchmarks.masters.MastersBenchmark;
 import org.hatask.benchmarks.starter.StarterBenchmark;
+import org.hatask.benchmarks.web.WebBenchmark;
+import org.hatask.benchmarks.web.WebNode;
 
 /** The entry point. The first argument selects the benchmark. */
 public final class Benchmarks {
@@ -29,6 +31,7 @@ public final class Benchmarks {
 
               calls       throughput, latency and CPU time of remote calls, compared with raw sockets, Dubbo, Hazelcast, Ignite, RestClient
               mixed       latency of short calls while long and large calls are running, and recovery from overload
+              web         HTTP load on controllers that call tasks, compared with the same methods without the annotation
               node-death  failed and delayed calls when one of three servers is killed
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)
@@ -51,6 +54,7 @@ public final class Benchmarks {
                 case "takeover" -> TakeoverBenchmark.run(new Arguments(rest));
                 case "local" -> LocalBenchmark.run(new Arguments(rest));
                 case "mixed" -> MixedBenchmark.run(new Arguments(rest));
+                case "web" -> WebBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));
                 case "durable" -> DurableBenchmark.run(new Arguments(rest));
                 case "chart" -> Chart.run(new Arguments(rest));
@@ -62,6 +66,7 @@ public final class Benchmarks {
                 case "member" -> ContenderProcess.run(rest);
                 case "durable-node" -> DurableProcess.run(rest);
                 case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
+                case "web-node" -> WebNode.serve(Integer.parseInt(rest[0]), rest[1], rest[2]);
                 case "nodes" -> NodeHostProcess.serve(Integer.parseInt(rest[0]));
                 case "zookeeper" -> CountingZooKeeper.serve();
                 default -> throw new IllegalArgumentException("'" + benchmark + "' is not a known benchmark.");
