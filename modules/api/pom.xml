@@ -25,6 +25,12 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <!-- Only CandidateRequest and CandidateSupplier use it. Each starter provides the version for its Spring Boot. -->
+    <dependency>
+      <groupId>org.springframework.cloud</groupId>
+      <artifactId>spring-cloud-loadbalancer</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Only TaskUserResolver uses it. -->
     <dependency>
       <groupId>org.springframework.security</groupId>

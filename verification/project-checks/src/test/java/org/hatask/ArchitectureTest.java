@@ -210,13 +210,15 @@ class ArchitectureTest {
                     "org.jspecify..",
                     "org.springframework.core.annotation.."));
 
-    /** Only an application with Spring Security loads {@code TaskUserResolver}. */
+    /** Only an application with Spring Security loads {@code TaskUserResolver}. The types for candidates extend Spring Cloud LoadBalancer. */
     @ArchTest
     static final ArchRule theSpiUsesOnlyTheJdkAndTheApi = classes()
             .that()
             .resideInAPackage("org.hatask.spi")
             .and()
             .doNotHaveSimpleName("TaskUserResolver")
+            .and()
+            .haveSimpleNameNotStartingWith("Candidate")
             .should()
             .onlyDependOnClassesThat(resideInAnyPackage("java..", "org.hatask", "org.hatask.spi", "org.jspecify.."));
 

@@ -8,7 +8,6 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.HaCluster;
 import org.hatask.internal.actuator.alert.Webhook;
-import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.coordination.election.StoreElection;
 import org.hatask.internal.definition.TaskDefaults;
@@ -42,6 +41,7 @@ import org.hatask.internal.node.WorkerKeepAlive;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.supervision.Supervisor;
 import org.hatask.internal.text.Durations;
+import org.hatask.spi.CandidateSupplier;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -179,10 +179,10 @@ public class HaAutoConfiguration {
     static LoadBalancerClientSpecification haLoadBalancerSpecification(
             ObjectProvider<LoadBalancerClientSpecification> others) {
         Stream<Class<?>> applicationConfigurations = others.stream()
-                .filter(other -> LoadBalancerNodeChooser.SERVICE_ID.equals(other.getName()))
+                .filter(other -> CandidateSupplier.SERVICE_ID.equals(other.getName()))
                 .flatMap(other -> Arrays.stream(other.getConfiguration()));
         return new LoadBalancerClientSpecification(
-                LoadBalancerNodeChooser.SERVICE_ID,
+                CandidateSupplier.SERVICE_ID,
                 Stream.concat(applicationConfigurations, Stream.of(HaLoadBalancerConfiguration.class))
                         .toArray(Class<?>[]::new));
     }

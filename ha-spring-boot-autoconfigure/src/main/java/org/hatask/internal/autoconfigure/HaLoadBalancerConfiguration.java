@@ -1,8 +1,9 @@
 package org.hatask.internal.autoconfigure;
 
 import java.util.stream.Stream;
-import org.hatask.internal.balance.CandidateSupplier;
-import org.hatask.internal.balance.TaskLoadBalancer;
+import org.hatask.internal.node.Engine;
+import org.hatask.spi.CandidateSupplier;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
@@ -32,8 +33,9 @@ class HaLoadBalancerConfiguration {
      */
     @Bean
     @ConditionalOnMissingBean(value = ReactorServiceInstanceLoadBalancer.class, search = SearchStrategy.CURRENT)
-    ReactorServiceInstanceLoadBalancer taskLoadBalancer() {
-        return new TaskLoadBalancer();
+    ReactorServiceInstanceLoadBalancer taskLoadBalancer(Engine engine, BeanFactory beans) {
+        // Unlike an injection, this lookup prefers the chain in this context to any supplier in the application's own.
+        return engine.newLoadBalancer(beans.getBean(ServiceInstanceListSupplier.class));
     }
 
     /** Overrules the application's defaults for all services. Their beans are defined after this one, which must stay last. */

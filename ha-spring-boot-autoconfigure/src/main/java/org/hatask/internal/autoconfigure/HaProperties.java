@@ -1,5 +1,7 @@
 package org.hatask.internal.autoconfigure;
 
+import static org.hatask.internal.cluster.Node.MAX_WEIGHT;
+
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -274,7 +276,7 @@ public record HaProperties(
      *     TLS. Defaults to the scheme of the web server
      * @param masterEligible whether this node may become master
      * @param acceptsTasks whether this node executes tasks. If false, the node executes only tasks with the role ALL
-     * @param weight share of the work relative to other nodes, at least 1. Used for the partitions of groups, and by
+     * @param weight share of the work relative to other nodes, from 1 to 100. Used for the partitions of groups, and by
      *     the strategies weighted and consistent-hash
      * @param zone location of the node, such as a data center. Calls prefer nodes in the caller's zone. Defaults
      *     to spring.cloud.loadbalancer.zone. An empty value means no zone
@@ -296,7 +298,7 @@ public record HaProperties(
         public NodeProperties {
             requireName("ha.node.id", id);
             require(Labels.areValid(labels), "ha.node.labels", labels, Labels.SYNTAX);
-            require(weight >= 1, "ha.node.weight", weight, "at least 1");
+            require(weight >= 1 && weight <= MAX_WEIGHT, "ha.node.weight", weight, "from 1 to " + MAX_WEIGHT);
             require(
                     isBlank(host) || isHost(String.valueOf(host)),
                     "ha.node.host",

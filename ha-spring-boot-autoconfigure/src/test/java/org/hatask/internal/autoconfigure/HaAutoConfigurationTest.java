@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.HaCluster;
+import org.hatask.HaException;
 import org.hatask.HaTask;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.actuator.endpoint.HaHealth;
+import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Node;
@@ -23,7 +25,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
-import org.hatask.spi.CandidateRequest;
+import org.hatask.spi.CandidateSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -41,17 +43,21 @@ import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
-import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cloud.client.DefaultServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultResponse;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClient;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClients;
 import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration;
+import org.springframework.cloud.loadbalancer.core.CachingServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.core.HealthCheckServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.RandomLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
@@ -194,7 +200,7 @@ class HaAutoConfigurationTest {
                 });
     }
 
-    /** A custom load balancer. The class has no {@code @Configuration}, so component scanning ignores the class. */
+    /** The load balancer from docs/calls.md. The class has no {@code @Configuration}, so component scanning ignores the class. */
     static class LastOne {
         @Bean
         ReactorServiceInstanceLoadBalancer lastOne(ServiceInstanceListSupplier candidates) {
@@ -210,73 +216,88 @@ class HaAutoConfigurationTest {
     @Test
     void anApplicationsOwnStrategyReplacesOurs() {
         List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
-        runner.withUserConfiguration(WithDesk.class, WithOwnStrategy.class).run(context -> {
-            TaskDefinition any =
-                    context.getBean(Engine.class).tasks().find("desk.any").orElseThrow();
-            NodeChooser chooser = context.getBean(Engine.class).chooser();
-            for (int i = 0; i < 10; i++) {
-                assertThat(chooser.choose(any, null, nodes)).contains(nodes.get(2));
-            }
-            assertThat(context.getBean(Engine.class)
-                            .dispatcher()
-                            .explain(any, null)
-                            .strategy())
-                    .contains("LastOne");
-        });
-        runner.withUserConfiguration(WithDesk.class).run(context -> {
-            TaskDefinition any =
-                    context.getBean(Engine.class).tasks().find("desk.any").orElseThrow();
-            NodeChooser chooser = context.getBean(Engine.class).chooser();
-            assertThat(Stream.generate(() -> chooser.choose(any, null, nodes).orElseThrow())
-                            .limit(3))
-                    .containsExactlyInAnyOrderElementsOf(nodes);
-            assertThat(context.getBean(Engine.class)
-                            .dispatcher()
-                            .explain(any, null)
-                            .strategy())
-                    .isEqualTo("round-robin");
-        });
+        runner.withUserConfiguration(WithDesk.class, WithOwnStrategy.class)
+                .run(context -> assertThat(threeChoices(context.getBean(Engine.class), nodes))
+                        .containsOnly(nodes.get(2)));
     }
 
-    /** The example from the Javadoc of {@link CandidateRequest}. */
-    static class SomeOfIt {
+    /** The chain from docs/calls.md. */
+    static class SameNode {
         @Bean
-        ReactorServiceInstanceLoadBalancer choose() {
-            return request -> {
-                var call = (CandidateRequest) request.getContext();
-                ServiceInstance chosen = call.task().equals("desk.master")
-                        ? call.candidates(ServiceInstance.class).get(0)
-                        : call.chooseBuiltIn(ServiceInstance.class);
-                return Mono.just(new DefaultResponse(chosen));
-            };
+        ServiceInstanceListSupplier sameNode(ConfigurableApplicationContext context) {
+            return ServiceInstanceListSupplier.builder()
+                    .withBase(new CandidateSupplier())
+                    .withSameInstancePreference()
+                    .build(context);
         }
     }
 
     @Configuration(proxyBeanMethods = false)
-    @LoadBalancerClients({
-        @LoadBalancerClient(name = "orders"),
-        @LoadBalancerClient(name = "ha-task", configuration = SomeOfIt.class)
-    })
-    static class WithOwnStrategyForSome {}
+    @LoadBalancerClient(name = "ha-task", configuration = SameNode.class)
+    static class WithOwnChain {}
+
+    @ParameterizedTest
+    @ValueSource(classes = {WithDefaultStrategy.class, ForAllServices.class})
+    void anApplicationsOwnChainNarrowsTheCandidates(Class<?> defaults) {
+        List<Node> nodes = new ArrayList<>(List.of(node("n1"), node("n2"), node("n3")));
+        runner.withUserConfiguration(WithDesk.class, defaults, WithOwnChain.class)
+                .run(context -> {
+                    List<Node> chosen = threeChoices(context.getBean(Engine.class), nodes);
+                    assertThat(chosen).containsOnly(chosen.get(0));
+
+                    nodes.remove(chosen.get(0));
+                    assertThat(threeChoices(context.getBean(Engine.class), nodes))
+                            .isSubsetOf(nodes);
+                });
+    }
 
     @Test
-    void anApplicationsOwnStrategyMayLeaveTasksToOurs() {
-        List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
-        runner.withUserConfiguration(WithDesk.class, WithOwnStrategyForSome.class)
-                .run(context -> {
-                    TaskRegistry tasks = context.getBean(Engine.class).tasks();
-                    NodeChooser chooser = context.getBean(Engine.class).chooser();
-                    TaskDefinition any = tasks.find("desk.any").orElseThrow();
-                    TaskDefinition master = tasks.find("desk.master").orElseThrow();
-                    assertThat(Stream.generate(() ->
-                                            chooser.choose(any, null, nodes).orElseThrow())
-                                    .limit(3))
-                            .containsExactlyInAnyOrderElementsOf(nodes);
-                    assertThat(Stream.generate(() ->
-                                            chooser.choose(master, null, nodes).orElseThrow())
-                                    .limit(3))
-                            .containsOnly(nodes.get(0));
-                });
+    void anUnsuitableChainFailsTheCallWithARemedy() {
+        runner.withUserConfiguration(WithDesk.class).run(context -> {
+            Engine engine = context.getBean(Engine.class);
+            assertChainFails(
+                    engine,
+                    new CachingServiceInstanceListSupplier(new CandidateSupplier(), new ConcurrentMapCacheManager()),
+                    "Remove caching");
+            assertChainFails(
+                    engine,
+                    new HealthCheckServiceInstanceListSupplier(
+                            new CandidateSupplier(),
+                            context.getBean(LoadBalancerClientFactory.class),
+                            (instance, path) -> Mono.just(true)),
+                    "health checks");
+            assertChainFails(
+                    engine,
+                    ServiceInstanceListSuppliers.from(
+                            "shop", new DefaultServiceInstance("s1", "shop", "shop", 1, false)),
+                    "s1, which is not a candidate for task desk.any");
+        });
+    }
+
+    private static void assertChainFails(Engine engine, ServiceInstanceListSupplier chain, String message) {
+        NodeChooser chooser = new LoadBalancerNodeChooser(() -> engine.newLoadBalancer(chain));
+        TaskDefinition any = engine.tasks().find("desk.any").orElseThrow();
+        assertThatExceptionOfType(HaException.class)
+                .isThrownBy(() -> chooser.choose(any, null, List.of(node("n1"), node("n2"))))
+                .withMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "call-get-with-request-on-delegates=false",
+                "configurations=health-check",
+                "zone=west",
+                "enabled=false"
+            })
+    void theSettingsOfOtherClientsDoNotChangeTheChoice(String setting) {
+        List<Node> nodes = List.of(
+                aNode("n1", "a").zone("east").build(),
+                aNode("n2", "b").zone("west").build());
+        runner.withUserConfiguration(WithDesk.class)
+                .withPropertyValues("ha.node.zone=east", "spring.cloud.loadbalancer." + setting)
+                .run(context -> assertThat(threeChoices(context.getBean(Engine.class), nodes))
+                        .containsOnly(nodes.get(0)));
     }
 
     /** The strategy and the instances for all services of an application. */
@@ -520,7 +541,8 @@ class HaAutoConfigurationTest {
 
     @Test
     void invalidSettingsFailStartupWithThePropertyAndItsValidValues() {
-        assertRefused("ha.node.weight=0", "ha.node.weight is '0' but must be at least 1");
+        assertRefused("ha.node.weight=0", "ha.node.weight is '0' but must be from 1 to 100");
+        assertRefused("ha.node.weight=101", "ha.node.weight is '101' but must be from 1 to 100");
         assertRefused("ha.node.host=my_host", "ha.node.host is 'my_host' but must be a host name");
         assertRefused("ha.node.host=host:8080", "ha.node.host is 'host:8080' but must be a host name");
         assertRefused("ha.node.id=a/b", "ha.node.id is 'a/b'");

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param state whether the node is up, stopping or drained
  * @param masterEligible whether the node may become master
  * @param acceptsTasks false if the node only dispatches calls
- * @param weight the node's share of the work relative to other nodes; at least 1
+ * @param weight the node's share of the work relative to other nodes; from 1 to {@link #MAX_WEIGHT}
  * @param zone the node's availability zone, or null
  * @param startedAt when the process started, on the node's own clock
  * @param tasks the node's tasks, see {@link NodeTasks}; null if the record has no list, in which case only a call reveals whether the node
@@ -59,6 +59,9 @@ public record Node(
         boolean hasTaskStore,
         boolean schedulingOff,
         NodeMarks marks) {
+
+    /** Limits the list that Spring Cloud LoadBalancer builds for each weighted call, with an entry for each unit of weight. */
+    public static final int MAX_WEIGHT = 100;
 
     public Node {
         // A stored record may lack these fields.

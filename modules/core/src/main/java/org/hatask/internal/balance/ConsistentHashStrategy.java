@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses the same node for all calls with the same {@code @TaskKey} argument (the key), by {@linkplain Rendezvous
@@ -12,17 +13,16 @@ import org.hatask.internal.cluster.Node;
  *
  * <p>All nodes must compute the same scores on any JVM, so this class uses {@link StrictMath}.
  */
-final class ConsistentHashStrategy {
-
-    private ConsistentHashStrategy() {}
+final class ConsistentHashStrategy implements NodeBalancer.Strategy {
 
     /** Chooses the highest score. Candidates are ordered by id, so all nodes break a tie in the same way. */
-    static Node choose(String key, List<Node> candidates) {
-        long hash = Rendezvous.hash(key);
+    @Override
+    public Node choose(@Nullable String key, List<Node> candidates) {
+        long hash = Rendezvous.hash(key == null ? "" : key);
         return Collections.max(candidates, Comparator.comparingDouble(node -> score(hash, node)));
     }
 
-    static double score(long keyHash, Node node) {
+    private static double score(long keyHash, Node node) {
         long mixed = Rendezvous.score(keyHash, node.id());
         // Map the top 53 bits to a number strictly between 0 and 1. With the formula below, the chance of a node to
         // have the highest score is proportional to its weight.

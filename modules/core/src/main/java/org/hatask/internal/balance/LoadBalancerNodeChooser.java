@@ -2,25 +2,26 @@ package org.hatask.internal.balance;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
+import org.hatask.HaException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.DefaultRequest;
+import org.springframework.cloud.client.loadbalancer.Response;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
 import org.springframework.util.function.SingletonSupplier;
+import reactor.core.publisher.Mono;
 
-/** Delegates the choice of a node to a Spring Cloud LoadBalancer strategy, which is looked up once. */
+/** Delegates the choice of a node to the built-in or the application's load balancer, which is looked up once. */
 public final class LoadBalancerNodeChooser implements NodeChooser {
 
-    /** The service id under which an application registers a custom strategy. */
-    public static final String SERVICE_ID = "ha-task";
-
     private final Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer;
-    private final Strategies builtIn;
 
-    public LoadBalancerNodeChooser(Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer, Strategies builtIn) {
-        this.builtIn = builtIn;
+    public LoadBalancerNodeChooser(Supplier<ReactiveLoadBalancer<ServiceInstance>> balancer) {
         this.balancer = SingletonSupplier.of(balancer);
     }
 
@@ -29,15 +30,18 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         if (candidates.size() == 1) {
             return Optional.of(candidates.get(0));
         }
-        return new BalancedCall(task.name(), task.balance().strategy(), key, candidates, builtIn)
-                .chooseWith(balancer.get());
-    }
-
-    @Override
-    public Ranking rank(TaskDefinition task, @Nullable String key, List<Node> candidates) {
-        ReactiveLoadBalancer<ServiceInstance> current = balancer.get();
-        return current instanceof TaskLoadBalancer
-                ? builtIn.rank(task.balance().strategy(), key, candidates)
-                : Ranking.unknown(current.getClass().getName(), candidates);
+        BalancedCall call = new BalancedCall(task.name(), task.balance().strategy(), key, candidates);
+        CompletableFuture<Response<ServiceInstance>> response =
+                Mono.from(balancer.get().choose(new DefaultRequest<>(call))).toFuture();
+        if (!response.isDone()) {
+            response.cancel(false);
+            throw new HaException("The load balancer for 'ha-task' did not choose a node synchronously, so the call"
+                    + " fails. Remove health checks and other asynchronous steps from the balancer and its suppliers.");
+        }
+        try {
+            return Optional.ofNullable(response.join()).map(Response::getServer).map(call::resolve);
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
     }
 }

@@ -21,9 +21,4 @@ public interface NodeChooser {
      * @return one of the candidates, or empty if the strategy selects none
      */
     Optional<Node> choose(TaskDefinition task, @Nullable String key, List<Node> candidates);
-
-    /** Returns the current scores of the candidates, for the explain endpoint. Has no side effects. */
-    default Ranking rank(TaskDefinition task, @Nullable String key, List<Node> candidates) {
-        return Ranking.unknown(getClass().getName(), candidates);
-    }
 }

@@ -79,9 +79,13 @@ public final class NodeLoads implements ReportListener {
         return Math.max(0, report.inFlight() * (1 - (double) ownCount / listedCount));
     }
 
+    boolean isSelf(Node node) {
+        return node.isSameProcessAs(self.get());
+    }
+
     /** Returns the estimated number of tasks in flight on the node. */
     double load(Node node) {
-        if (node.isSameProcessAs(self.get())) {
+        if (isSelf(node)) {
             return localInFlight.getAsInt();
         }
         AtomicInteger ownCount = ownCalls.get(node.incarnation());

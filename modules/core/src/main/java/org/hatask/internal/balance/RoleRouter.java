@@ -2,9 +2,12 @@ package org.hatask.internal.balance;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
@@ -105,6 +108,25 @@ public final class RoleRouter {
                 .anyMatch(node -> !node.isSameProcessAs(view.self()));
     }
 
+    /** Returns the reason by id for each member that may not execute the task for any key. */
+    public static Map<String, String> exclusionReasons(ClusterView view, TaskDefinition task) {
+        int partitions =
+                view.assignment().groups().getOrDefault(task.group(), List.of()).size();
+        Map<String, String> reasons = new TreeMap<>();
+        for (Node node : view.members()) {
+            Partition partition = IntStream.range(0, partitions)
+                    .mapToObj(number -> new Partition(task.group(), number))
+                    .filter(each -> view.isMaster(node, each))
+                    .findFirst()
+                    .orElseGet(() -> view.partition(task.group(), null));
+            String reason = exclusionReason(view, node, task, partition);
+            if (reason != null) {
+                reasons.put(node.id(), reason);
+            }
+        }
+        return reasons;
+    }
+
     /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     public static @Nullable String exclusionReason(
             ClusterView view, Node node, TaskDefinition task, Partition partition) {
@@ -125,7 +147,7 @@ public final class RoleRouter {
                     ? "the task requires the master of " + partition + ", and the node is not that master"
                     : "the task requires a worker, and the node is the master";
         }
-        if (!view.self().canCall(node)) {
+        if (!task.isStored() && !view.self().canCall(node)) {
             return MissingLinks.describe(view.self(), List.of(node));
         }
         return node.findIncompatibility(task.nameOn(node), task.signature())

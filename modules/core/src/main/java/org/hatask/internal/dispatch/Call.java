@@ -22,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * @param keys the keys that determine the order of the call
  * @param depth how many tasks enclose the call
  * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
- * @param decisions records the chosen nodes
  */
 record Call(
         TaskDefinition task,
@@ -33,8 +32,7 @@ record Call(
         @Nullable String key,
         CallKeys keys,
         int depth,
-        @Nullable Duration callerRemaining,
-        DecisionLog decisions) {
+        @Nullable Duration callerRemaining) {
 
     /** Returns whether a task has made the call. */
     boolean isNested() {

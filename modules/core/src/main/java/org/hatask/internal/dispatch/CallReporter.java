@@ -11,18 +11,14 @@ import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the attempts and the end of one {@link Execution} to the circuit breakers, the {@link Verdict}, the {@link DecisionLog} and the
+ * Reports the attempts and the end of one {@link Execution} to the circuit breakers, the {@link Verdict} and the
  * observers. Not thread-safe.
  */
 final class CallReporter {
 
     /** The attempt in progress, with the objects that must be notified of its outcome. */
     record RunningAttempt(
-            Attempt attempt,
-            NodeHealthGate.AttemptPermit permit,
-            DecisionLog.LoggedDecision decision,
-            AttemptObserver observer,
-            long sinceNanos) {}
+            Attempt attempt, NodeHealthGate.AttemptPermit permit, AttemptObserver observer, long sinceNanos) {}
 
     private enum End {
         UNREPORTED,
@@ -49,9 +45,7 @@ final class CallReporter {
         Node node = selection.node();
         AttemptObserver attemptObserver = observer.attemptStarted(node, attempt, node.isSameProcessAs(self));
         Attempt traced = attempt.withTrace(attemptObserver.trace());
-        DecisionLog.LoggedDecision decision =
-                call.decisions().add(now, call.id(), attempt.number(), node, selection.candidates());
-        running = new RunningAttempt(traced, selection.permit(), decision, attemptObserver, now);
+        running = new RunningAttempt(traced, selection.permit(), attemptObserver, now);
         return new Action.SendAttempt(node, traced);
     }
 
@@ -66,7 +60,6 @@ final class CallReporter {
             running = null;
             finished.permit().complete(outcome, now);
             environment.verdict().recordCall(node, call.task(), outcome, now - finished.sinceNanos());
-            finished.decision().recordOutcome(outcome);
             finished.observer().finished(outcome, now - finished.sinceNanos());
         }
     }

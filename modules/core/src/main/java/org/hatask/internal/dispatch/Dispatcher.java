@@ -1,6 +1,5 @@
 package org.hatask.internal.dispatch;
 
-import java.time.Clock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +75,6 @@ public final class Dispatcher implements AutoCloseable {
     private final String idPrefix;
 
     private final AtomicLong lastId = new AtomicLong();
-    private final Explainer explainer;
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     /**
      * When a member was last seen stopping, or null. Calls then wait longer for a node, because the member may be
@@ -93,7 +91,7 @@ public final class Dispatcher implements AutoCloseable {
     private final Map<String, List<String>> reportedWithoutTask = new ConcurrentHashMap<>();
 
     /** The state that all calls of one task share. */
-    private record TaskCallState(RetryPolicy retry, TaskStatistics statistics, DecisionLog decisions) {}
+    private record TaskCallState(RetryPolicy retry, TaskStatistics statistics) {}
 
     /**
      * @param verdict decides which nodes are healthy
@@ -129,7 +127,6 @@ public final class Dispatcher implements AutoCloseable {
         this.observer = observer;
         this.idPrefix = cluster.view().self().incarnation() + "-";
         Predicate<Node> hasTerminated = node -> !isSelf(node) && transport.isGone(node);
-        this.explainer = new Explainer(chooser, verdict, budget, System::nanoTime, Clock.systemUTC());
         cluster.addListener((before, after) -> {
             if (Stream.concat(before.members().stream(), after.members().stream())
                     .anyMatch(node -> node.state() == NodeState.DRAINING)) {
@@ -527,8 +524,7 @@ public final class Dispatcher implements AutoCloseable {
                 task.balance().key(arguments),
                 CallKeys.ofNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 depth,
-                callerRemaining,
-                state.decisions());
+                callerRemaining);
     }
 
     private CompletableFuture<Outcome> start(Action.NodeRequest request, ValueCopier.ArgumentSnapshot arguments) {
@@ -568,17 +564,7 @@ public final class Dispatcher implements AutoCloseable {
 
     private TaskCallState stateOf(TaskDefinition task) {
         return statesByTask.computeIfAbsent(
-                task.name(),
-                name -> new TaskCallState(RetryPolicy.forCalls(task.retry()), new TaskStatistics(), new DecisionLog()));
-    }
-
-    /**
-     * Explains how this node currently chooses a node for the task.
-     *
-     * @param key the key of the calls to explain, or null for calls in general
-     */
-    public Explanation explain(TaskDefinition task, @Nullable String key) {
-        return explainer.explain(cluster.view(), task, key, stateOf(task).decisions());
+                task.name(), name -> new TaskCallState(RetryPolicy.forCalls(task.retry()), new TaskStatistics()));
     }
 
     /** Fails the calls that are still waiting for a node, because this node has left the cluster. */

@@ -25,12 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeSelector {
 
-    /**
-     * A node whose circuit breaker has permitted an attempt.
-     *
-     * @param candidates among how many nodes the choice was made
-     */
-    record Selection(Node node, NodeHealthGate.AttemptPermit permit, int candidates) {}
+    /** A node whose circuit breaker has permitted an attempt. */
+    record Selection(Node node, NodeHealthGate.AttemptPermit permit) {}
 
     private final TaskDefinition task;
     private final Target target;
@@ -117,8 +113,7 @@ final class NodeSelector {
      */
     @Nullable
     Selection select(List<Node> availableNodes, List<Node> capableNodes, Attempt attempt, long now) {
-        List<Node> preferredNodes = preferred(availableNodes);
-        for (List<Node> remainingNodes = preferredNodes; ; ) {
+        for (List<Node> remainingNodes = preferred(availableNodes); ; ) {
             Node node = target.choose(remainingNodes);
             if (node == null) {
                 return null;
@@ -129,7 +124,7 @@ final class NodeSelector {
                 if (ask(node, capableNodes) == Verdict.Answer.TRIAL) {
                     verdict.startTrial(node, task);
                 }
-                return new Selection(node, permit, preferredNodes.size());
+                return new Selection(node, permit);
             }
             remainingNodes = without(remainingNodes, Set.of(node.incarnation()));
         }

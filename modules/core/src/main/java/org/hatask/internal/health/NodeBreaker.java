@@ -163,7 +163,7 @@ final class NodeBreaker {
     }
 
     /** Returns whether the node gets any calls, regardless of its share. */
-    synchronized boolean isAvailable() {
+    private synchronized boolean isAvailable() {
         return !isSick() || !isExcluded() || (breakerState == State.HALF_OPEN && probesLeft > 0);
     }
 

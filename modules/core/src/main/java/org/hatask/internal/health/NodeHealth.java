@@ -145,11 +145,6 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     @Override
-    public List<Node> availableNodes(List<Node> nodes) {
-        return filter(onlyReachable(nodes), node -> breaker(node).isAvailable());
-    }
-
-    @Override
     public List<Node> fallbackNodes(List<Node> nodes) {
         List<Node> usable = onlyReachable(nodes);
         return usable.isEmpty() ? nodes : usable;

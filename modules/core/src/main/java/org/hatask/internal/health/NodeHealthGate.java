@@ -21,12 +21,9 @@ public interface NodeHealthGate {
 
     /**
      * Returns the nodes that may get the next call. A node that is ramping up is included in proportion to its share, so each
-     * invocation uses up part of that share. {@link #availableNodes} has no such side effect.
+     * invocation uses up part of that share.
      */
     List<Node> admitNodes(List<Node> nodes);
-
-    /** Returns the nodes that get any calls at present, including the nodes that are ramping up. Has no side effect. */
-    List<Node> availableNodes(List<Node> nodes);
 
     /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */
     List<Node> fallbackNodes(List<Node> nodes);

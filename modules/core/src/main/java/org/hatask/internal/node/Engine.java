@@ -7,12 +7,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Executor;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.balance.NodeLoads;
-import org.hatask.internal.balance.Strategies;
 import org.hatask.internal.balance.TaskLoadBalancer;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeComponents;
@@ -56,6 +54,7 @@ import org.hatask.internal.masteronly.ComponentDefinition;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.internal.tracing.ObservationListeners;
+import org.hatask.spi.CandidateSupplier;
 import org.hatask.spi.TaskMigration;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -63,6 +62,7 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.reactive.ReactiveLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
@@ -96,6 +96,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final @Nullable LinkPort linkPort;
     private final LinkTransport transport;
     private final Reachability reachability;
+    private final NodeLoads loads;
     private final RetryBudget retryBudget;
     private final NodeChooser chooser;
     private final Dispatcher dispatcher;
@@ -146,10 +147,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
 
-        NodeLoads loads =
-                new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
+        loads = new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
         retryBudget = new RetryBudget(settings.dispatch().retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
-        chooser = newChooser(loads);
+        chooser = new LoadBalancerNodeChooser(this::findLoadBalancer);
         dispatcher = new Dispatcher(
                 cluster.state(),
                 executor,
@@ -229,29 +229,24 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector);
     }
 
-    private NodeChooser newChooser(NodeLoads loads) {
-        Strategies strategies = new Strategies(
-                this::self,
-                loads,
-                executor.busyThreshold(),
-                bound -> ThreadLocalRandom.current().nextInt(bound));
-        return new LoadBalancerNodeChooser(
-                () -> balancer(
-                        context.getBeanProvider(LoadBalancerClientFactory.class).getIfAvailable()),
-                strategies);
+    /** Creates the built-in load balancer, which chooses among the instances of the supplier. */
+    public TaskLoadBalancer newLoadBalancer(ServiceInstanceListSupplier supplier) {
+        return new TaskLoadBalancer(supplier, self().zone(), loads, executor.busyThreshold());
     }
 
     /**
      * Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer, or lacks spring-web,
      * without which that library cannot create its context on Spring Boot 4.
      */
-    private static ReactiveLoadBalancer<ServiceInstance> balancer(@Nullable LoadBalancerClientFactory factory) {
+    private ReactiveLoadBalancer<ServiceInstance> findLoadBalancer() {
+        LoadBalancerClientFactory factory =
+                context.getBeanProvider(LoadBalancerClientFactory.class).getIfAvailable();
         ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
                         || !ClassUtils.isPresent(
                                 "org.springframework.web.client.RestClient", Engine.class.getClassLoader())
                 ? null
-                : factory.getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
-        return configuredBalancer != null ? configuredBalancer : new TaskLoadBalancer();
+                : factory.getInstance(CandidateSupplier.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class);
+        return configuredBalancer != null ? configuredBalancer : newLoadBalancer(new CandidateSupplier());
     }
 
     /** Finds and checks the application's tasks and components. */

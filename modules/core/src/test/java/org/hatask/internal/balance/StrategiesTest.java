@@ -6,7 +6,6 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -21,23 +20,29 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
+import org.hatask.spi.CandidateSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.cloud.client.DefaultServiceInstance;
+import org.springframework.cloud.client.ServiceInstance;
+import org.springframework.cloud.client.loadbalancer.DefaultRequest;
+import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
 
 /**
- * Tests the distribution of 10,000 choices with a fixed seed. Prints a line that starts with FIGURE for each strategy.
+ * Tests the distribution of 10,000 choices. Prints a line that starts with FIGURE for each strategy.
  */
 class StrategiesTest {
 
     private static final int CHOICES = 10_000;
     private static final Duration HEARTBEAT = Duration.ofSeconds(1);
 
-    private final Random random = new Random(4711);
     private long nanos;
     private int localInFlight;
     private Node self = node("n1");
     private final NodeLoads loads = new NodeLoads(() -> self, () -> localInFlight, HEARTBEAT, () -> nanos);
-    private final Strategies strategies = new Strategies(() -> self, loads, 4, random::nextInt);
+    private TaskLoadBalancer balancer = new TaskLoadBalancer(new CandidateSupplier(), null, loads, 4);
 
     private static Node node(String id) {
         return node(id, id + "-a", 1, null);
@@ -55,7 +60,12 @@ class StrategiesTest {
     }
 
     private Node choose(Balance balance, List<Node> candidates) {
-        return strategies.choose(balance, "desk.price", null, candidates);
+        return choose(balance, balance.name(), null, candidates);
+    }
+
+    private Node choose(Balance balance, String task, @Nullable String key, List<Node> candidates) {
+        BalancedCall call = new BalancedCall(task, balance, key, candidates);
+        return call.resolve(balancer.choose(new DefaultRequest<>(call)).block().getServer());
     }
 
     private Map<String, Integer> share(Balance balance, List<Node> candidates) {
@@ -84,15 +94,13 @@ class StrategiesTest {
         for (int i = 0; i < 1000; i++) {
             share.merge(
                     "first on "
-                            + strategies
-                                    .choose(Balance.ROUND_ROBIN, "first", null, candidates)
+                            + choose(Balance.ROUND_ROBIN, "first", null, candidates)
                                     .id(),
                     1,
                     Integer::sum);
             share.merge(
                     "second on "
-                            + strategies
-                                    .choose(Balance.ROUND_ROBIN, "second", null, candidates)
+                            + choose(Balance.ROUND_ROBIN, "second", null, candidates)
                                     .id(),
                     1,
                     Integer::sum);
@@ -118,17 +126,6 @@ class StrategiesTest {
         assertThat(share.get("n1")).isCloseTo(1667, within(1));
         assertThat(share.get("n2")).isCloseTo(3333, within(1));
         assertThat(share.get("n3")).isCloseTo(5000, within(1));
-    }
-
-    @Test
-    void weightedIsMixedAndNotInBlocks() {
-        List<Node> candidates = List.of(node("n1", "n1-a", 5, null), node("n2"), node("n3"));
-        List<String> chosen = new ArrayList<>();
-        for (int i = 0; i < 7; i++) {
-            chosen.add(choose(Balance.WEIGHTED, candidates).id());
-        }
-
-        assertThat(chosen).containsExactly("n1", "n1", "n2", "n1", "n3", "n1", "n1");
     }
 
     @Test
@@ -227,8 +224,7 @@ class StrategiesTest {
         for (String key : keys()) {
             owners.put(
                     key,
-                    strategies
-                            .choose(Balance.CONSISTENT_HASH, "desk.price", key, candidates)
+                    choose(Balance.CONSISTENT_HASH, "desk.price", key, candidates)
                             .id());
         }
         return owners;
@@ -296,8 +292,7 @@ class StrategiesTest {
         List<Node> candidates = nodes(5);
 
         assertThat(Stream.of("", "a", "account-17", "Zürich", "😀")
-                        .map(key -> strategies
-                                .choose(Balance.CONSISTENT_HASH, "x", key, candidates)
+                        .map(key -> choose(Balance.CONSISTENT_HASH, "x", key, candidates)
                                 .id()))
                 .containsExactly("n3", "n2", "n5", "n2", "n5");
     }
@@ -324,6 +319,7 @@ class StrategiesTest {
     @Test
     void nodesOfTheOwnZoneComeFirstWhileThereAreAny() {
         self = node("n1", "n1-a", 1, "east");
+        balancer = new TaskLoadBalancer(new CandidateSupplier(), "east", loads, 4);
         Node n2 = node("n2", "n2-a", 1, "east");
         Node n3 = node("n3", "n3-a", 1, "west");
         Node n4 = node("n4", "n4-a", 1, null);
@@ -336,6 +332,26 @@ class StrategiesTest {
                 .containsEntry("n4", CHOICES / 2);
     }
 
+    @ParameterizedTest
+    @EnumSource(names = "CONSISTENT_HASH", mode = EnumSource.Mode.EXCLUDE)
+    void everyOtherStrategyThanTheHashPrefersTheZone(Balance balance) {
+        balancer = new TaskLoadBalancer(new CandidateSupplier(), "east", loads, 4);
+
+        assertThat(share(balance, List.of(node("n2"), node("n3", "n3-a", 1, "east"))))
+                .containsEntry("n3", CHOICES);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyStrategyFollowsAChainUnlessTheChainLeavesNoNode(Balance balance) {
+        ServiceInstance copy = new DefaultServiceInstance("n2", "ha-task", "elsewhere", 1, false);
+        balancer = new TaskLoadBalancer(ServiceInstanceListSuppliers.from("ha-task", copy), null, loads, 4);
+        assertThat(share(balance, nodes(3))).containsEntry("n2", CHOICES);
+
+        balancer = new TaskLoadBalancer(ServiceInstanceListSuppliers.from("ha-task"), null, loads, 4);
+        assertThat(choose(balance, nodes(3)).id()).isIn("n1", "n2", "n3");
+    }
+
     @Test
     void theZoneMovesNoKeys() {
         List<Node> candidates = Stream.of("n1", "n2", "n3", "n4")
@@ -343,6 +359,7 @@ class StrategiesTest {
                 .toList();
         Map<String, String> withoutZone = owners(candidates);
         self = candidates.get(0);
+        balancer = new TaskLoadBalancer(new CandidateSupplier(), "east", loads, 4);
 
         assertThat(owners(candidates)).isEqualTo(withoutZone);
         assertThat(choose(Balance.ROUND_ROBIN, candidates)).isEqualTo(self);

@@ -159,7 +159,6 @@ class DispatcherTest {
                 .contains("try n1#1 here", "try n2#1", "try n3#1")
                 .containsOnlyOnce("ended SUCCEEDED");
         assertThat(dispatcher.statistics(task("evict")).calls()).isEqualTo(1);
-        assertThat(dispatcher.explain(task("evict"), null).strategy()).isEqualTo("all nodes");
     }
 
     @Test

@@ -108,7 +108,6 @@ class ExecutionTest {
     private ClusterView view = view(new Master("n1", "n1-a", 7, Instant.EPOCH, "first"), n1, n2, n3);
     private long nanos = 1_000_000;
     private final Verdict verdict = new Verdict(() -> view, fitness, () -> nanos);
-    private final DecisionLog decisions = new DecisionLog();
     private RetryBudget budget = new RetryBudget(0, 1000, () -> nanos);
     private final RecordingObserver recorder = new RecordingObserver();
     private final KeyQueues keyQueues = new KeyQueues(2);
@@ -162,8 +161,7 @@ class ExecutionTest {
                 null,
                 CallKeys.NONE,
                 depth,
-                callerRemaining,
-                decisions);
+                callerRemaining);
     }
 
     private CallEnvironment environment() {
@@ -1163,27 +1161,6 @@ class ExecutionTest {
 
         assertThat(tried(execution.next()).node()).isEqualTo(n3);
         assertThat(budget.denied()).isZero();
-    }
-
-    @Test
-    void everyChoiceIsRememberedWithItsOutcome() {
-        Execution execution = execution("retried");
-        execution.onOutcome(tried(execution.next()).node(), NOT_SENT);
-        execution.onOutcome(tried(execution.next()).node(), DIED);
-        nanos++;
-        execution.next();
-
-        assertThat(decisions.newestFirst())
-                .extracting(decision -> decision.node.id() + " of " + decision.candidates + " #" + decision.attempt
-                        + " " + decision.outcome())
-                .containsExactlyInAnyOrder(
-                        "n1 of 3 #1 NOT_SENT: connection refused",
-                        "n2 of 2 #1 UNKNOWN: the node died",
-                        "n1 of 2 #2 null");
-        for (int i = 0; i < 50; i++) {
-            execution("any").next();
-        }
-        assertThat(decisions.newestFirst()).hasSize(DecisionLog.CAPACITY);
     }
 
     @Test

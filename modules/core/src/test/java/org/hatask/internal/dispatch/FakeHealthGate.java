@@ -33,11 +33,6 @@ public final class FakeHealthGate implements NodeHealthGate {
     }
 
     @Override
-    public List<Node> availableNodes(List<Node> nodes) {
-        return admitNodes(nodes);
-    }
-
-    @Override
     public List<Node> fallbackNodes(List<Node> nodes) {
         return nodes;
     }

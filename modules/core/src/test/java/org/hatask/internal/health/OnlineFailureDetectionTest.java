@@ -194,25 +194,24 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void listingAvailableNodesDoesNotConsumeARecoveringNodesShare() {
+    void aRecoveringNodeStartsWithATenthOfItsShare() {
         fixture.makeSick("n2");
         fixture.advanceSeconds(30);
         fixture.advance(Duration.ofMillis(1));
         fixture.calls(5, "n2", USUAL, SUCCEEDED);
         int share = 0;
         for (int i = 0; i < 100; i++) {
-            assertThat(fixture.health.availableNodes(fixture.members)).contains(fixture.node("n2"));
             share += fixture.admittedIds().contains("n2") ? 1 : 0;
         }
         assertThat(share).isEqualTo(10);
     }
 
     @Test
-    void availableNodesExcludeSickAndUnreachableNodes() {
+    void sickAndUnreachableNodesAreNotAdmitted() {
         fixture.makeSick("n2");
         fixture.unreachable.add("n3");
 
-        assertThat(fixture.health.availableNodes(fixture.members)).containsExactly(fixture.node("n1"));
+        assertThat(fixture.health.admitNodes(fixture.members)).containsExactly(fixture.node("n1"));
     }
 
     @Test

@@ -185,7 +185,7 @@ class EndpointOfDevelopersTest {
                         "/members/health/status",
                         "/more");
         for (String section :
-                List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "explain/x")) {
+                List.of("status", "members", "tasks", "durable", "schedules", "history", "durable/1", "groups/x")) {
             assertThat(ask(node, "GET", "/actuator/ha/" + section, "Host: localhost"))
                     .as(section)
                     .isEqualTo("404");

@@ -1,7 +1,6 @@
 package org.hatask.integration.actuator;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -12,12 +11,10 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
-import java.time.Instant;
 import java.util.List;
 import java.util.stream.StreamSupport;
 import org.hatask.Balance;
 import org.hatask.HaTask;
-import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskKey;
 import org.hatask.integration.TestNodes;
@@ -44,11 +41,6 @@ class EndpointTest {
         @HaTask(role = Role.WORKER, balance = Balance.CONSISTENT_HASH)
         public String quote(@TaskKey String name) {
             return name;
-        }
-
-        @HaTask(balance = Balance.LEAST_ACTIVE, retry = @Retry(maxAttempts = 2, delay = "1ms"))
-        public String fail() throws IOException {
-            throw new IOException("no");
         }
     }
 
@@ -158,63 +150,16 @@ class EndpointTest {
     }
 
     @Test
-    void theRoutingOfATaskIsExplainedForEveryNode() throws Exception {
-        String worker = nodes.workerIds().get(0);
-        nodes.bean("n1", Desk.class).quote("x");
-
-        JsonNode quote = json("/actuator/ha/explain/desk.quote?key=x");
-
-        assertThat(quote.path("task").asText()).isEqualTo("desk.quote");
-        assertThat(quote.path("role").asText()).isEqualTo("WORKER");
-        assertThat(quote.path("strategy").asText()).isEqualTo("consistent-hash");
-        assertThat(quote.path("key").asText()).isEqualTo("x");
-        assertThat(quote.path("scoreMeaning").asText()).contains("highest");
-        assertThat(quote.path("nodes")).hasSize(2).allSatisfy(node -> {
-            boolean candidate = node.path("id").asText().equals(worker);
-            assertThat(node.path("candidate").asBoolean()).isEqualTo(candidate);
-            if (candidate) {
-                assertThat(node.path("score").asDouble()).isPositive();
-                assertThat(node.path("excluded").isNull()).isTrue();
-            } else {
-                assertThat(node.path("excluded").asText()).contains("the node is the master");
-            }
-        });
-        JsonNode decision = quote.path("decisions").get(0);
-        assertThat(decision.path("node").asText()).isEqualTo(worker);
-        assertThat(decision.path("candidates").asInt()).isOne();
-        assertThat(decision.path("reason").asText()).isEqualTo("the only candidate");
-        assertThat(decision.path("attempt").asInt()).isOne();
-        assertThat(decision.path("outcome").asText()).isEqualTo("SUCCEEDED");
-        assertThat(Instant.parse(decision.path("at").asText()))
-                .isBetween(Instant.now().minusSeconds(120), Instant.now());
-        assertThat(quote.path("retryBudget").path("available").asDouble()).isPositive();
+    void theReportOfATaskSaysWhyANodeMayNotRunIt() throws Exception {
+        assertThat(json("/actuator/ha/tasks").path("tasks"))
+                .filteredOn(task -> task.path("task").asText().equals("desk.quote"))
+                .extracting(task -> task.path("excludedOn").toString())
+                .containsExactly(
+                        "{\"" + nodes.masterId() + "\":\"the task requires a worker, and the node is the master\"}");
     }
 
     @Test
-    void theLastDecisionsShowEveryAttempt() throws Exception {
-        assertThatExceptionOfType(IOException.class)
-                .isThrownBy(() -> nodes.bean("n1", Desk.class).fail());
-
-        // The last heartbeat may still count the calls as running.
-        await().untilAsserted(() -> assertThat(
-                        json("/actuator/ha/explain/desk.fail").path("nodes"))
-                .allSatisfy(node -> assertThat(node.path("score").asDouble()).isZero()));
-        JsonNode fail = json("/actuator/ha/explain/desk.fail");
-        JsonNode decisions = fail.path("decisions");
-        assertThat(decisions)
-                .hasSize(2)
-                .allSatisfy(decision ->
-                        assertThat(decision.path("outcome").asText()).isEqualTo("FAILED: java.io.IOException"));
-        assertThat(decisions.get(1).path("reason").asText()).isEqualTo("least-active");
-        assertThat(decisions.findValuesAsText("node")).containsExactlyInAnyOrder("n1", "n2");
-        assertThat(decisions.findValuesAsText("taskId"))
-                .hasSize(2)
-                .containsOnly(decisions.get(0).path("taskId").asText());
-    }
-
-    @Test
-    void onlyExistingTasksCanBeExplained() throws Exception {
-        assertThat(get("/actuator/ha/explain/desk.nothing").statusCode()).isEqualTo(404);
+    void anUnknownSectionHasNoDetails() throws Exception {
         assertThat(get("/actuator/ha/nonsense/desk.price").statusCode()).isEqualTo(404);
     }
 

@@ -23,7 +23,6 @@ import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TestNodes;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
@@ -38,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.test.util.ReflectionTestUtils;
 
 /**
  * Tests the load balancing strategies on healthy nodes. Node n1 only makes calls. Node n2 has one thread, a queue for one more call, and
@@ -125,13 +125,11 @@ class BalancingTest {
                 .orElseThrow();
     }
 
-    private static Explanation explain(String name) {
-        return nodes.node("n1").bean(Engine.class).dispatcher().explain(task(name), null);
-    }
-
     private static boolean hasInFlight(String id, double tasks) {
-        return explain("desk.leastActive").nodes().stream()
-                .anyMatch(node -> node.id().equals(id) && Double.valueOf(tasks).equals(node.score()));
+        Engine engine = nodes.node("n1").bean(Engine.class);
+        Node node = engine.cluster().state().view().member(id).orElseThrow();
+        Double load = ReflectionTestUtils.invokeMethod(ReflectionTestUtils.getField(engine, "loads"), "load", node);
+        return load == tasks;
     }
 
     /** Returns a key that n2 owns. */

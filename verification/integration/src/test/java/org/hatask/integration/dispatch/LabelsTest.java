@@ -19,7 +19,6 @@ import org.hatask.Role;
 import org.hatask.TaskRejectedException;
 import org.hatask.integration.Boot;
 import org.hatask.integration.EngineAlone;
-import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
 import org.hatask.internal.actuator.endpoint.HaEndpoint;
 import org.hatask.internal.actuator.report.HaReport;
@@ -186,7 +185,9 @@ class LabelsTest {
                 "labels");
         assertRefused(
                 plain.bean(ClusterParts.class).commands().submit(command(CommandKind.DRAIN, "gpu2")), "labels eu, gpu");
-        assertThat(TaskOperator.at(plain).detail("explain", "render").toString())
+        assertThat(plain.bean(HaEndpoint.class).report().tasks())
+                .filteredOn(task -> task.task().equals("render"))
+                .flatExtracting(task -> task.excludedOn().values())
                 .containsOnlyOnce("the node lacks the label gpu");
 
         assertThat(plain.bean(HaEndpoint.class).report().members())

@@ -7,8 +7,8 @@ import java.util.Map;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.hatask.integration.Boot;
 import org.hatask.integration.TestNodes;
-import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.node.Engine;
+import org.hatask.spi.CandidateSupplier;
 import org.hatask.support.EachGeneration;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -82,7 +82,7 @@ class CoexistenceTest {
             assertThat(context).doesNotHaveBean(ServiceInstanceListSupplier.class);
             assertThat(context).doesNotHaveBean(ReactorServiceInstanceLoadBalancer.class);
             assertThat(context.getBean(LoadBalancerClientFactory.class)
-                            .getInstance(LoadBalancerNodeChooser.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class))
+                            .getInstance(CandidateSupplier.SERVICE_ID, ReactorServiceInstanceLoadBalancer.class))
                     .isNotNull();
         });
     }
@@ -139,8 +139,8 @@ class CoexistenceTest {
                             .getServices())
                     .containsExactly("bank");
             assertThat(context.getBeansOfType(DiscoveryClient.class).values())
-                    .allSatisfy(client ->
-                            assertThat(client.getServices()).doesNotContain(LoadBalancerNodeChooser.SERVICE_ID));
+                    .allSatisfy(
+                            client -> assertThat(client.getServices()).doesNotContain(CandidateSupplier.SERVICE_ID));
         });
     }
 

@@ -113,7 +113,7 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String search,
             @org.springframework.lang.Nullable String children) {
         if (path.length != 1) {
-            return path.length == 2 ? detail(path[0], path[1], key, after, id) : null;
+            return path.length == 2 ? detail(path[0], path[1], after, id) : null;
         }
         if (search != null && (path[0].equals("matches") || path[0].equals("errors"))) {
             return badRequest("'search' only lists tasks. Select the tasks by 'task', 'state', 'key' or 'error'.");
@@ -219,20 +219,17 @@ public class HaEndpoint {
     }
 
     /**
-     * Returns the details of one subject, or null (404) if the section or the subject is unknown. {@code
-     * explain/{task}} explains how this node routes calls of the task. {@code durable/{id}} returns a durable task
+     * Returns the details of one subject, or null (404) if the section or the subject is unknown.
+     * {@code durable/{id}} returns a durable task
      * with its attempts. {@code groups/{name}} returns the master of each partition. {@code batches/{id}} returns a batch
      * with its failed tasks. {@code schedules/{task}} returns a schedule with its attempts.
      *
      * @param subject the name of the task or group, or the id of the durable task or batch
-     * @param key the key to explain, if the routing depends on a key
      * @param after the value {@code next} of the previous response for a batch
      * @param id the id of a schedule
      */
-    private @Nullable Object detail(
-            String section, String subject, @Nullable String key, @Nullable String after, @Nullable String id) {
+    private @Nullable Object detail(String section, String subject, @Nullable String after, @Nullable String id) {
         return respond(() -> switch (section) {
-            case "explain" -> reporter.explain(subject, key);
             case "durable" -> tasks.detail(subject);
             case "schedules" -> schedules.detail(subject, id);
             case "batches" -> batches.detail(subject, after);

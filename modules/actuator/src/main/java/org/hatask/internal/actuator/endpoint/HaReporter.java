@@ -39,7 +39,6 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.dispatch.Explanation;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.NodeHealth;
@@ -317,15 +316,6 @@ public final class HaReporter {
         return new GroupReporter(cluster.view(), events.departed()).partitions(group);
     }
 
-    /** Explains the routing of the task's calls. Returns null if the task does not exist. */
-    @Nullable
-    Explanation explain(String taskName, @Nullable String key) {
-        return registry.get()
-                .find(taskName)
-                .map(task -> dispatcher.explain(task, key))
-                .orElse(null);
-    }
-
     private HaReport.OwnNode ownNode(ClusterView view) {
         Node self = view.self();
         return new HaReport.OwnNode(
@@ -383,6 +373,7 @@ public final class HaReporter {
                 promise(task),
                 nodes,
                 missingOn,
+                RoleRouter.exclusionReasons(view, task),
                 task.method().getDeclaringClass().getName() + "."
                         + task.method().getName(),
                 task.retry().maxAttempts(),

@@ -473,6 +473,7 @@ public record HaReport(
      * @param promise how often the effects of one call can happen, as declared on this node
      * @param nodes the ids of the members, in any role, that have the task or do not publish their tasks
      * @param missingOn the reason by id for each member that lacks the task or has another signature
+     * @param excludedOn the reason by id for each member that may not execute the task, whatever its health
      * @param method the class and name of the annotated method
      * @param maxAttempts the maximum number of attempts per call
      * @param timeout the timeout of one attempt; null if a durable or scheduled task has none
@@ -486,6 +487,7 @@ public record HaReport(
             Promise promise,
             List<String> nodes,
             Map<String, String> missingOn,
+            Map<String, String> excludedOn,
             String method,
             int maxAttempts,
             @Nullable Duration timeout,

@@ -138,6 +138,7 @@ public final class RecordCodec {
                         && (node.linkUri() == null || isValidLinkAddress(node.linkUri()))
                         && node.state() != null
                         && node.weight() >= 1
+                        && node.weight() <= Node.MAX_WEIGHT
                         && Labels.areValid(node.labels())
                         && node.missingLabels().hasValidLabels()
                         && isValidInstant(node.startedAt()));

@@ -52,6 +52,16 @@ class RecordCodecTest {
     }
 
     @Test
+    void aMemberRecordWithAnExcessiveWeightIsInvalid() {
+        assertThat(RecordCodec.readNode(
+                        RecordCodec.write(aNode("n1", "a").weight(100).build())))
+                .isPresent();
+        assertThat(RecordCodec.readNode(
+                        RecordCodec.write(aNode("n1", "a").weight(101).build())))
+                .isEmpty();
+    }
+
+    @Test
     void aMemberRecordListsTheTasksInAFewBytes() {
         Map<String, String> signatures =
                 Map.of("desk.price", "(java.lang.String)double", "desk.book", "(com.acme.Order)com.acme.Trade");
