@@ -110,7 +110,9 @@ class SeparateHostsIT {
 
     @Test
     void serversNeedOnlyTheLinkPort() throws Exception {
-        router.addRule("filter", "forward", "tcp dport != 7820 tcp sport != 7820 drop");
+        router.addRule("filter", "forward", "tcp dport 7820 accept");
+        router.addRule("filter", "forward", "tcp sport 7820 accept");
+        router.addRule("filter", "forward", "drop");
         for (int i = 1; i <= 2; i++) {
             Map<String, String> variables = Recipes.variables("HA_NODE_ID=");
             variables.putAll(Map.of(
