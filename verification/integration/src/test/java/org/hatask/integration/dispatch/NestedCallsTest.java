@@ -214,6 +214,14 @@ class NestedCallsTest {
             proxy().forever(changeNode ? other(key) : key, changeNode);
         }
 
+        /** A task of its own, because both keys may move to one node, which logs only one stack for each task. */
+        @HaTask(timeout = "2s")
+        public void lockedRemotely(@TaskKey String key) {
+            synchronized (Desk.class) {
+                // Only needs the lock.
+            }
+        }
+
         @HaTask(timeout = "2s")
         public void locked(@TaskKey String key) {
             synchronized (Desk.class) {
@@ -329,7 +337,8 @@ class NestedCallsTest {
     @ValueSource(ints = {0, 1})
     void aTaskThatNeedsALockOfItsCallerTimesOutAndItsStackIsLogged(int node, CapturedOutput log) {
         synchronized (Desk.class) {
-            assertThatThrownBy(() -> desk(0).locked(KEYS[node])).isInstanceOf(TaskTimeoutException.class);
+            Runnable call = node == 0 ? () -> desk(0).locked(KEYS[0]) : () -> desk(0).lockedRemotely(KEYS[1]);
+            assertThatThrownBy(call::run).isInstanceOf(TaskTimeoutException.class);
 
             await().untilAsserted(() -> assertThat(log).containsPattern("is:\\s+at .*Desk.locked"));
         }
