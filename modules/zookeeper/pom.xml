@@ -10,7 +10,7 @@
 
   <artifactId>ha-zookeeper</artifactId>
   <name>HA Task: ZooKeeper</name>
-  <description>Coordination in ZooKeeper, and the embedded servers</description>
+  <description>Coordination in ZooKeeper, and the development server</description>
 
   <properties>
     <module.name>org.hatask.zookeeper</module.name>
@@ -58,7 +58,7 @@
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
     </dependency>
-    <!-- The embedded servers need these in addition to the client's dependencies. -->
+    <!-- The development server needs these in addition to the client's dependencies. -->
     <dependency>
       <groupId>io.dropwizard.metrics</groupId>
       <artifactId>metrics-core</artifactId>

@@ -47,9 +47,9 @@ final class CloudCheck {
                         endpoint.address(), false, endpoint.isUnauthenticated(), endpoint.directory());
     }
 
-    /** Rejects embedded ZooKeeper servers that listen only on the loopback address. */
+    /** Rejects the development server, which listens only on the loopback address. */
     CoordinationEndpoint embedded(CoordinationEndpoint endpoint) {
-        if (platform != null && endpoint.isOnThisMachine()) {
+        if (platform != null) {
             throw new DevelopmentStoreException(
                     platform,
                     "a development ZooKeeper at " + endpoint.address(),

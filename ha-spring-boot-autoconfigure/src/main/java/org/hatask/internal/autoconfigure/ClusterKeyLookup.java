@@ -18,7 +18,7 @@ final class ClusterKeyLookup {
 
     /**
      * Returns the keys of this node, or {@link ClusterKeys#NONE} if the node has no key and needs none. With a database,
-     * only links need a key. With ZooKeeper, the key also admits nodes to embedded servers.
+     * only links need a key. With ZooKeeper, the key also admits nodes to the development server.
      *
      * @param listens whether the application has a web server that listens on a port
      * @throws MissingSecretException if a required secret is missing

@@ -10,9 +10,6 @@ import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.zookeeper.DevelopmentServer;
-import org.hatask.internal.zookeeper.EnsemblePeer;
-import org.hatask.internal.zookeeper.EnsembleSettings;
-import org.hatask.internal.zookeeper.HostedServer;
 import org.hatask.internal.zookeeper.ServerLogin;
 import org.hatask.internal.zookeeper.ZooKeeperSettings;
 import org.hatask.internal.zookeeper.ZooKeeperStore;
@@ -23,28 +20,25 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.util.StringUtils;
 
 /**
- * The ZooKeeper that this node uses. This is an external ensemble (a group of ZooKeeper servers), an embedded ensemble
- * whose servers run inside the application's nodes, or the <em>development server</em>: one embedded server that the
+ * The ZooKeeper that this node uses. This is an external ensemble (a group of ZooKeeper servers),
+ * or the <em>development server</em>: one embedded server that the
  * nodes of one machine share if nothing is configured. Only this record uses the module {@code ha-zookeeper}, which
  * an application may exclude.
  *
  * @param connectString the addresses of the servers
- * @param own the {@code host:port} of the ensemble peer in this process, or null if there is none
- * @param login the credentials for embedded servers; null for an external ensemble
+ * @param login the credentials for the development server; null for an external ensemble
  * @param tickTime the servers' {@code tickTime}, ZooKeeper's basic unit of time
  * @param hosted the server in this process; null for an external ensemble
  */
 record CoordinationServer(
         String connectString,
-        @Nullable String own,
         @Nullable ServerLogin login,
         Duration tickTime,
-        @Nullable HostedServer hosted)
-        implements AutoCloseable, Supervised {
+        @Nullable DevelopmentServer hosted) implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(CoordinationServer.class);
 
-    /** Creates the store, and starts an embedded server. No server starts if the cluster key is missing. */
+    /** Creates the store, and starts the development server if there is no other. No server starts if the cluster key is missing. */
     static ClusterAccess open(String cluster, HaProperties properties, ApplicationContext context) {
         HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
         CloudCheck cloud = new CloudCheck(properties, context.getEnvironment());
@@ -52,14 +46,9 @@ record CoordinationServer(
                 zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
         NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
         ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
-        CoordinationServer server;
-        if (zookeeper.isExternal()) {
-            server = external(zookeeper, cluster, endpoint);
-        } else if (zookeeper.embedded().ensemble().isEmpty()) {
-            server = development(properties, endpoint, keys);
-        } else {
-            server = ensemble(properties, cluster, identity.id(), keys);
-        }
+        CoordinationServer server = zookeeper.isExternal()
+                ? external(zookeeper, cluster, endpoint)
+                : development(properties, endpoint, keys);
         try {
             ZooKeeperStore store = new ZooKeeperStore(server.clientSettings(cluster, properties));
             return new ClusterAccess(cluster, identity, keys, store, store, server, null);
@@ -78,20 +67,14 @@ record CoordinationServer(
                 tickTime,
                 zookeeper.connectionTimeout(),
                 zookeeper.auth(),
-                own,
                 login);
     }
 
     private static String connectString(HaProperties.ZooKeeperProperties zookeeper) {
         String external = zookeeper.connectString();
-        if (StringUtils.hasText(external)) {
-            return external;
-        }
-        List<String> ensemble = zookeeper.embedded().ensemble();
-        return ensemble.isEmpty()
-                ? "127.0.0.1:" + zookeeper.embedded().port()
-                : EnsembleSettings.parse(ensemble, zookeeper.embedded().remoteClients())
-                        .servers();
+        return StringUtils.hasText(external)
+                ? external
+                : "127.0.0.1:" + zookeeper.embedded().port();
     }
 
     static CoordinationEndpoint endpoint(HaProperties properties) {
@@ -126,7 +109,7 @@ record CoordinationServer(
      * exactly the processes that share the data also share the key.
      */
     private static Path directory(HaProperties.ZooKeeperProperties zookeeper) {
-        if (zookeeper.isExternal() || !zookeeper.embedded().ensemble().isEmpty()) {
+        if (zookeeper.isExternal()) {
             return CoordinationEndpoint.DEFAULT_DIRECTORY;
         }
         Path configured = zookeeper.embedded().dataDir();
@@ -144,26 +127,7 @@ record CoordinationServer(
                     cluster,
                     endpoint.address());
         }
-        return new CoordinationServer(endpoint.address(), null, null, zookeeper.tickTime(), null);
-    }
-
-    private static CoordinationServer ensemble(
-            HaProperties properties, String cluster, String nodeId, ClusterKeys keys) {
-        HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
-        Path configured = zookeeper.embedded().dataDir();
-        Path dataDir = configured != null
-                ? configured
-                : CoordinationEndpoint.DEFAULT_DIRECTORY.resolve(Path.of(cluster, nodeId));
-        EnsembleSettings ensemble = EnsembleSettings.parse(
-                zookeeper.embedded().ensemble(), zookeeper.embedded().remoteClients());
-        String connectString = ensemble.connectString(nodeId);
-        ServerLogin login = new ServerLogin(keys.all(), auth(zookeeper));
-        Duration tick = DevelopmentServer.tickTime(
-                zookeeper.tickTime(), properties.coordination().sessionTimeout());
-        EnsemblePeer peer = new EnsemblePeer(ensemble, nodeId, dataDir, tick, login);
-        peer.start();
-        String own = ensemble.peerOf(nodeId).map(ensemble::clientAddress).orElse(null);
-        return new CoordinationServer(connectString, own, login, tick, peer);
+        return new CoordinationServer(endpoint.address(), null, zookeeper.tickTime(), null);
     }
 
     private static CoordinationServer development(
@@ -192,7 +156,7 @@ record CoordinationServer(
                         + " have two masters, so set ha.coordination.type=jdbc or ha.zookeeper.connect-string for several machines",
                 server.connectString());
         server.start();
-        return new CoordinationServer(server.connectString(), null, login, tick, server);
+        return new CoordinationServer(server.connectString(), login, tick, server);
     }
 
     @Override

@@ -289,7 +289,6 @@ public class HaAutoConfiguration {
     /** Prefers the database for both stores, because a task store alone would leave the election to the development ZooKeeper. */
     private static String storeAdvice(HaProperties properties, Environment environment, ListableBeanFactory beans) {
         boolean hasChosenStore = properties.zookeeper().isExternal()
-                || !properties.zookeeper().embedded().ensemble().isEmpty()
                 || environment.containsProperty("ha.coordination.type")
                 || properties.taskStore().type() != null;
         if (!hasChosenStore && beans.getBeanNamesForType(DataSource.class, true, false).length > 0) {

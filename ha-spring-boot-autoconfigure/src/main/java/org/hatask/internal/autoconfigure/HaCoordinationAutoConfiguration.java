@@ -6,7 +6,6 @@ import org.hatask.internal.coordination.memory.MemoryStore;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.link.MemoryNetwork;
 import org.hatask.internal.node.NodeIdentity;
-import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
@@ -34,7 +33,7 @@ public class HaCoordinationAutoConfiguration {
         if (properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.JDBC) {
             return JdbcStores.require("ha.coordination.type", context).coordination(cluster);
         }
-        if (!hasZooKeeperModule(context.getClassLoader())) {
+        if (!ClassUtils.isPresent("org.hatask.internal.zookeeper.ZooKeeperStore", context.getClassLoader())) {
             throw new MissingModuleException();
         }
         return CoordinationServer.open(cluster, properties, context);
@@ -49,10 +48,6 @@ public class HaCoordinationAutoConfiguration {
                 new CoordinationEndpoint(store.name(), true, false, CoordinationEndpoint.DEFAULT_DIRECTORY);
         NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
         return new ClusterAccess(cluster, identity, network.keys(), store, store, null, network);
-    }
-
-    static boolean hasZooKeeperModule(@Nullable ClassLoader loader) {
-        return ClassUtils.isPresent("org.hatask.internal.zookeeper.ZooKeeperStore", loader);
     }
 
     private static final class MissingModuleException extends HaException {

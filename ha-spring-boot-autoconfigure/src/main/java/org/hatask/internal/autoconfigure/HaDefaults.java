@@ -75,11 +75,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
         if (usesZooKeeper(environment)) {
             // ZooKeeper logs a stack trace for every attempt to connect. HA Task logs the loss and the recovery once.
             limitLog(environment, defaults, "org.apache.zookeeper", "ERROR");
-            if (isSet(environment, "ha.zookeeper.embedded.ensemble")) {
-                // HA Task's own server would log an error whenever another node stops.
-                limitLog(environment, defaults, "org.apache.zookeeper.server.quorum.LearnerHandler", "OFF");
-                limitLog(environment, defaults, "org.apache.zookeeper.server.quorum.QuorumCnxManager", "OFF");
-            }
         }
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
             defaults.put(EXPOSURE_PROPERTY, "health,ha");
@@ -124,7 +119,6 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                 && !AheadOfTimeCheck.isAheadOfTime()
                 && Stream.of(
                                 "ha.zookeeper.connect-string",
-                                "ha.zookeeper.embedded.ensemble",
                                 "server.forward-headers-strategy",
                                 "server.tomcat.remoteip.remote-ip-header",
                                 "server.tomcat.remoteip.protocol-header")

@@ -31,7 +31,6 @@ import org.hatask.internal.node.EngineSettings;
 import org.hatask.internal.node.LinkPort;
 import org.hatask.internal.node.NodeIdentity;
 import org.hatask.internal.text.Durations;
-import org.hatask.internal.zookeeper.EnsembleSettings;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -420,13 +419,13 @@ public record HaProperties(
     /**
      * Properties of ZooKeeper.
      *
-     * @param connectString servers of an external ensemble, for example zk1:2181,zk2:2181,zk3:2181. By default, an
-     *     embedded server is used
-     * @param tickTime tickTime of the external ensemble. Embedded servers choose their own
+     * @param connectString servers of an external ensemble, for example zk1:2181,zk2:2181,zk3:2181. By default, the
+     *     development server is used
+     * @param tickTime tickTime of the external ensemble. The development server chooses its own
      * @param connectionTimeout timeout of one connection attempt
      * @param auth digest credentials as user:password. If set, only clients with these credentials can read and write
      *     the cluster's znodes. There is no default, and nodes on several machines need credentials
-     * @param embedded servers that run inside this application
+     * @param embedded development server, which runs inside this application
      */
     public record ZooKeeperProperties(
             @Nullable String connectString,
@@ -453,12 +452,6 @@ public record HaProperties(
                     connectionTimeout,
                     "more than zero");
             require(auth == null || auth.contains(":"), "ha.zookeeper.auth", "(hidden)", "of the form user:password");
-            require(
-                    isBlank(connectString) || embedded.ensemble().isEmpty(),
-                    "ha.zookeeper.connect-string",
-                    connectString,
-                    "left out when ha.zookeeper.embedded.ensemble is set, because the two properties exclude "
-                            + "each other");
         }
 
         /** Returns whether an external ensemble is configured. */
@@ -468,30 +461,16 @@ public record HaProperties(
     }
 
     /**
-     * Properties of embedded ZooKeeper servers.
+     * Properties of the development server, a ZooKeeper that the nodes of one machine share.
      *
-     * @param ensemble peers of an embedded quorum, as nodeId@host[:clientPort:peerPort:electionPort]. The ports
-     *     default to 2181, 2888 and 3888. Each listed node hosts one peer. By default, there is no quorum, and the nodes
-     *     of one machine share a development server
-     * @param remoteClients whether the peers accept clients from other machines. Required if some nodes host no peer.
-     *     If false, the client ports listen on the loopback address
      * @param dataDir directory in which the embedded server keeps its data across restarts. Defaults to a directory
      *     below ~/.ha-task
      * @param port port of the embedded development server on the loopback address
      */
     public record EmbeddedProperties(
-            @DefaultValue List<String> ensemble,
-            @DefaultValue("false") boolean remoteClients,
-            @Nullable Path dataDir,
-            @DefaultValue("21810") int port) {
+            @Nullable Path dataDir, @DefaultValue("21810") int port) {
 
         public EmbeddedProperties {
-            ensemble = List.copyOf(ensemble);
-            if (!ensemble.isEmpty()
-                    && HaCoordinationAutoConfiguration.hasZooKeeperModule(HaProperties.class.getClassLoader())) {
-                // Parsed only to reject an invalid value early.
-                EnsembleSettings.parse(ensemble, remoteClients);
-            }
             require(port > 0 && port < 65536, "ha.zookeeper.embedded.port", port, "a port between 1 and 65535");
         }
     }

@@ -44,7 +44,6 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
                 Map.entry("ha.security.key", LocalKeyFile.newKey()),
                 Map.entry("ha.security.accepted-keys", ""),
                 Map.entry("ha.zookeeper.auth", NAME + ":" + NAME),
-                Map.entry("ha.zookeeper.embedded.ensemble", ""),
                 Map.entry("ha.node.id", NAME),
                 Map.entry("ha.node.host", "127.0.0.1"),
                 Map.entry("ha.node.port", ""),

@@ -560,7 +560,6 @@ class HaAutoConfigurationTest {
         assertRefused("ha.failure-detection.bad-rate=80", "written with the % sign");
         assertRefused("ha.failure-detection.window=1500ms", "whole seconds");
         assertRefused("ha.failure-detection.max-excluded=half", "from 0% to 100%");
-        assertRefused("ha.zookeeper.embedded.ensemble=n1@h", "exclude each other");
         assertRefused("ha.coordination.session-timeout=3s", "ha.coordination.session-timeout");
         assertRefused("ha.topology=pair", "Topology");
         assertRefused("ha.standby=cold", "left out unless ha.topology=primary-backup");

@@ -47,7 +47,6 @@ class TaskStoreAdviceTest {
     @ValueSource(
             strings = {
                 "ha.zookeeper.connect-string=zk:2181",
-                "ha.zookeeper.embedded.ensemble=n1@10.0.0.1",
                 "ha.coordination.type=zookeeper",
                 "ha.task-store.type=none"
             })

@@ -3,7 +3,7 @@ package org.hatask.internal.zookeeper;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Collection;
-import java.util.function.BiFunction;
+import java.util.function.Function;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.framework.state.ConnectionStateListener;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, Supervised {
 
-    private final BiFunction<String, Integer, HostProvider> hostProviderFactory;
+    private final Function<String, HostProvider> hostProviderFactory;
     private final @Nullable ServerLogin login;
 
     private volatile @Nullable Handle handle;
@@ -41,10 +41,10 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
     /**
      * Creates a monitor for one Curator client.
      *
-     * @param hostProviderFactory chooses the servers for a connect string and a session timeout in milliseconds
-     * @param login the credentials for embedded servers, or null
+     * @param hostProviderFactory chooses the servers for a connect string
+     * @param login the credentials for the development server, or null
      */
-    ClientMonitor(BiFunction<String, Integer, HostProvider> hostProviderFactory, @Nullable ServerLogin login) {
+    ClientMonitor(Function<String, HostProvider> hostProviderFactory, @Nullable ServerLogin login) {
         this.login = login;
         this.hostProviderFactory = hostProviderFactory;
     }
@@ -53,7 +53,7 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
     public ZooKeeper newZooKeeper(
             String connectString, int sessionTimeout, Watcher curatorWatcher, boolean canBeReadOnly)
             throws IOException {
-        Handle created = new Handle(curatorWatcher, hostProviderFactory.apply(connectString, sessionTimeout));
+        Handle created = new Handle(curatorWatcher, hostProviderFactory.apply(connectString));
         ZooKeeper zooKeeper = login == null
                 ? new ZooKeeper(connectString, sessionTimeout, created, canBeReadOnly, created)
                 : new ZooKeeper(

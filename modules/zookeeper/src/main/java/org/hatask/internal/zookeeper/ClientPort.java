@@ -42,7 +42,7 @@ final class ClientPort extends NIOServerCnxnFactory {
     /** Each connection can make ZooKeeper allocate 1 MB. */
     static final int MAX_UNAUTHENTICATED_CONNECTIONS = 16;
 
-    /** Each new session is written to the disks of all servers. */
+    /** Each new session is written to the disk. */
     static final int GUEST_SESSIONS_PER_SECOND = 10;
 
     /** Bounds the responses that are buffered for a guest that does not read them. */
@@ -64,7 +64,7 @@ final class ClientPort extends NIOServerCnxnFactory {
         this.serverLogin = serverLogin;
     }
 
-    /** Stops listening. ZooKeeper also calls this method when a thread of this port dies, and when the peer ends. */
+    /** Stops listening. ZooKeeper also calls this method when a thread of this port dies. */
     @Override
     public void stop() {
         stopped = true;

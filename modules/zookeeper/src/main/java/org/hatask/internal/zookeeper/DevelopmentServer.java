@@ -11,6 +11,8 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.coordination.store.SingleThreadLoop;
+import org.hatask.internal.supervision.Supervised;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -23,12 +25,14 @@ import org.springframework.core.NestedExceptionUtils;
  * hosts the server. The other processes are clients and poll for the lock. When the hosting process dies, the operating
  * system releases the lock. The next process then serves the same data on the same port, so sessions continue.
  *
- * <p>If another program uses the port, this node connects to that program.
+ * <p>If another program uses the port, this node connects to that program. The thread {@code ha-zookeeper-server} owns
+ * the state.
  */
-public final class DevelopmentServer extends HostedServer {
+public final class DevelopmentServer implements AutoCloseable, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(DevelopmentServer.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
+    private static final Duration CLOSE_WAIT = Duration.ofSeconds(5);
     private static final Duration MIN_TICK = Duration.ofMillis(50);
 
     /**
@@ -48,7 +52,10 @@ public final class DevelopmentServer extends HostedServer {
     private final Path lockFile;
     private final Duration tick;
     private final ServerLogin login;
+    private final SingleThreadLoop thread = new SingleThreadLoop("ha-zookeeper-server");
 
+    private volatile @Nullable EmbeddedZooKeeper server;
+    private boolean closed;
     private @Nullable FileChannel lockChannel;
     private @Nullable String lastLoggedStatus;
     private boolean reservedInProcess;
@@ -62,7 +69,6 @@ public final class DevelopmentServer extends HostedServer {
      * @param login the credentials that clients must present
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
-        super(POLL_INTERVAL);
         if (port < 1 || port > 65535) {
             throw new IllegalArgumentException("ha.zookeeper.embedded.port is " + port
                     + ". It must be between 1 and 65535, because the other nodes of this machine need a fixed port.");
@@ -79,7 +85,7 @@ public final class DevelopmentServer extends HostedServer {
         return Path.of(System.getProperty("user.home"), ".ha-task", "zookeeper-" + port);
     }
 
-    /** Returns the tick time for an embedded server. {@link ZooKeeperSettings#tickTime()} must have the same value. */
+    /** Returns the tick time for this server. {@link ZooKeeperSettings#tickTime()} must have the same value. */
     public static Duration tickTime(Duration configured, Duration sessionTimeout) {
         return Durations.max(MIN_TICK, Durations.min(configured, sessionTimeout.dividedBy(TICKS_PER_SESSION)));
     }
@@ -88,9 +94,55 @@ public final class DevelopmentServer extends HostedServer {
         return "127.0.0.1:" + port;
     }
 
+    /** Starts trying to host the server, and returns at once. */
+    public void start() {
+        thread.execute(this::keepTrying);
+    }
+
+    private void keepTrying() {
+        if (closed || isHosting()) {
+            return;
+        }
+        server = tryToStart();
+        if (!isHosting()) {
+            release();
+            thread.schedule(POLL_INTERVAL, this::keepTrying);
+        }
+    }
+
+    boolean isHosting() {
+        return server != null;
+    }
+
+    /** Fails if the server has stopped by itself, which ZooKeeper does when one of the server's threads dies. */
     @Override
-    @Nullable
-    EmbeddedZooKeeper tryToStart() {
+    public @Nullable String check() {
+        EmbeddedZooKeeper current = server;
+        return current != null && current.hasStopped() ? "the embedded ZooKeeper server has stopped" : thread.check();
+    }
+
+    private void stop() {
+        EmbeddedZooKeeper running = server;
+        server = null;
+        if (running != null) {
+            running.close();
+        }
+        release();
+    }
+
+    @Override
+    public void close() {
+        thread.executeAndWait(
+                () -> {
+                    closed = true;
+                    stop();
+                },
+                CLOSE_WAIT);
+        thread.close();
+    }
+
+    /** Starts the server, or returns null if that is not possible now. */
+    private @Nullable EmbeddedZooKeeper tryToStart() {
         if (!RESERVED_IN_PROCESS.add(lockFile)) {
             logStatus("is hosted by another application context of this process");
             return null;
@@ -119,12 +171,10 @@ public final class DevelopmentServer extends HostedServer {
                             + " If access is refused, that server was probably started by another user or with another data directory: set ha.zookeeper.embedded.port to a free port");
             return null;
         }
-        EmbeddedZooKeeper server = EmbeddedZooKeeper.start(
-                EmbeddedZooKeeper.configuration(dataDir.resolve("data"), tick),
-                new InetSocketAddress("127.0.0.1", port),
-                new ClientPort(login));
+        EmbeddedZooKeeper started = EmbeddedZooKeeper.start(
+                dataDir.resolve("data"), tick, new InetSocketAddress("127.0.0.1", port), new ClientPort(login));
         logStatus("is hosted by this process, for development only; data in " + dataDir);
-        return server;
+        return started;
     }
 
     private boolean isPortFree() {
@@ -145,8 +195,7 @@ public final class DevelopmentServer extends HostedServer {
         }
     }
 
-    @Override
-    void release() {
+    private void release() {
         FileChannel held = lockChannel;
         lockChannel = null;
         if (held != null) {

@@ -1,9 +1,7 @@
 package org.hatask.internal.zookeeper;
 
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
-import java.util.Collection;
 import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
 import org.hatask.internal.coordination.store.CoordinationProblems;
@@ -20,12 +18,8 @@ final class HostLookup implements StaticHostProvider.Resolver {
         this.problems = problems;
     }
 
-    static Collection<InetSocketAddress> addresses(String connectString) {
-        return new ConnectStringParser(connectString).getServerAddresses();
-    }
-
     StaticHostProvider servers(String connectString) {
-        return new StaticHostProvider(addresses(connectString), this);
+        return new StaticHostProvider(new ConnectStringParser(connectString).getServerAddresses(), this);
     }
 
     @Override

@@ -12,14 +12,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports znodes of the cluster that other clients can access although {@code ha.zookeeper.auth} is set. This happens
- * if the znodes were created before the credentials were configured, because an existing znode keeps its ACL. On
- * embedded servers, this class also restricts ZooKeeper's built-in znodes. Runs after every connect, on the
- * coordination loop, the single thread that runs the coordination work of a node.
+ * if the znodes were created before the credentials were configured, because an existing znode keeps its ACL.
+ * Runs after every connect, on the coordination loop, the single thread that runs the coordination work of a node.
  */
 final class OpenAclDetector {
 
     private static final String PROBLEM_KEY = "acl";
-    private static final List<String> OPEN_BY_DEFAULT = List.of("/", "/zookeeper", "/zookeeper/quota");
 
     private final ZooKeeperStore store;
 
@@ -28,11 +26,6 @@ final class OpenAclDetector {
     }
 
     void check(ZooKeeperSession session) {
-        if (store.settings().ownServer() != null) {
-            // An embedded ensemble belongs to this cluster. Its client port already refuses unauthorized clients; these
-            // ACLs are a second barrier.
-            OPEN_BY_DEFAULT.forEach(session::restrict);
-        }
         StorePaths paths = store.paths();
         List<String> checkedPaths = new ArrayList<>(paths.persistent());
         // The root that all clusters share is open on purpose.

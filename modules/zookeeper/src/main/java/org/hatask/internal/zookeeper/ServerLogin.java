@@ -5,30 +5,20 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
-import java.util.Properties;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import javax.security.auth.login.AppConfigurationEntry;
-import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
-import org.apache.zookeeper.server.auth.DigestLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Provides the credentials that embedded ZooKeeper servers require. The credentials are derived from the cluster's
+ * Provides the credentials that the development server requires. The credentials are derived from the cluster's
  * secret keys and do not reveal the keys. Immutable.
  *
- * <p>A <em>peer</em>, which is another server of the ensemble, logs in through ZooKeeper's SASL. A client logs in at
- * the {@link ClientPort} with a <em>proof</em>: an HMAC of a fixed label, appended to the session password. A
- * <em>guest</em> is a client without a key, such as {@code zkCli.sh}; the server gives a guest a proof for its own
+ * <p>A client logs in at the {@link ClientPort} with a <em>proof</em>: an HMAC of a fixed label, appended to the session
+ * password. A <em>guest</em> is a client without a key, such as {@code zkCli.sh}; the server gives a guest a proof for its own
  * session only.
  */
 public final class ServerLogin {
-
-    private static final String FIPS = "fips-mode";
 
     /** The length of the password that ZooKeeper itself gives a session. */
     static final int SESSION_PASSWORD_BYTES = 16;
@@ -39,37 +29,16 @@ public final class ServerLogin {
 
     private final List<byte[]> keys;
     private final byte @Nullable [] auth;
-    private final String jaasSection;
-    private final Map<String, String> jaasOptions;
 
     /**
      * Creates the credentials.
      *
-     * @param keys the cluster's keys; not empty. A peer logs in with the first key; peers and clients are accepted with any of the
-     *     keys
+     * @param keys the cluster's keys; not empty. A client is accepted with any of the keys
      * @param auth {@code user:password} that admits a client without a key, or null
      */
     public ServerLogin(List<byte[]> keys, @Nullable String auth) {
         this.keys = List.copyOf(keys);
         this.auth = auth == null ? null : auth.getBytes(StandardCharsets.UTF_8);
-        Map<String, String> accounts = new HashMap<>();
-        for (byte[] key : keys) {
-            accounts.put("user_" + userName(key), password(key));
-        }
-        byte[] loginKey = keys.get(0);
-        accounts.put("username", userName(loginKey));
-        accounts.put("password", password(loginKey));
-        this.jaasOptions = Map.copyOf(accounts);
-        this.jaasSection = "HaTaskQuorum-" + userName(loginKey) + "-"
-                + Integer.toHexString(accounts.keySet().hashCode());
-    }
-
-    private static String userName(byte[] key) {
-        return HexFormat.of().formatHex(derive(key, "ha-task quorum name")).substring(0, 16);
-    }
-
-    private static String password(byte[] key) {
-        return HexFormat.of().formatHex(derive(key, "ha-task quorum password"));
     }
 
     private static byte[] derive(byte[] key, String label) {
@@ -130,31 +99,5 @@ public final class ServerLogin {
             }
         }
         return false;
-    }
-
-    /**
-     * Configures the login between peers. Must be called before each start, because the application may have replaced the JAAS
-     * configuration.
-     *
-     * @throws IllegalStateException if the application has enabled ZooKeeper's FIPS mode
-     */
-    void addTo(Properties configuration) {
-        if (Boolean.getBoolean("zookeeper." + FIPS)) {
-            throw new IllegalStateException(
-                    "zookeeper.fips-mode is true, which disables the password login that the peers"
-                            + " of ha.zookeeper.embedded.ensemble need. Use an external ensemble and set ha.zookeeper.connect-string.");
-        }
-        // FIPS mode is ZooKeeper's default and forbids DIGEST-MD5 (3.9.6). MD5 is acceptable here, because the hashed
-        // password is derived from a key and cannot be guessed.
-        configuration.setProperty(FIPS, "false");
-        JaasSections.add(
-                jaasSection,
-                new AppConfigurationEntry(
-                        DigestLoginModule.class.getName(), LoginModuleControlFlag.REQUIRED, jaasOptions));
-        configuration.setProperty("quorum.auth.enableSasl", "true");
-        configuration.setProperty("quorum.auth.learnerRequireSasl", "true");
-        configuration.setProperty("quorum.auth.serverRequireSasl", "true");
-        configuration.setProperty("quorum.auth.learner.saslLoginContext", jaasSection);
-        configuration.setProperty("quorum.auth.server.saslLoginContext", jaasSection);
     }
 }

@@ -266,11 +266,6 @@ final class ZooKeeperSession implements StoreSession {
         }
     }
 
-    /** Gives an existing znode the ACL of new znodes. A failure is ignored, because the next connection tries again. */
-    void restrict(String path) {
-        zooKeeper.setACL(path, acl.apply(path), -1, (rc, requested, context, stat) -> {}, null);
-    }
-
     /** Reads the ACL of a znode. Completes with null if the read fails. */
     @SuppressWarnings("NullAway") // NullAway misses the nullable type argument inside the lambda.
     CompletableFuture<@Nullable List<ACL>> acl(String path) {

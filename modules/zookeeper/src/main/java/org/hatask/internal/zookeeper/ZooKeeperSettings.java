@@ -14,8 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param tickTime the tick time of the servers; a value below their real tick time makes the lease unsafe
  * @param connectionTimeout the timeout of one connection attempt
  * @param auth {@code user:password} for digest authentication, or null for open access
- * @param ownServer the {@code host:port} of the server in this process, or null if there is none
- * @param login the credentials for embedded servers; null for external servers
+ * @param login the credentials for the development server; null for external servers
  */
 public record ZooKeeperSettings(
         String cluster,
@@ -24,7 +23,6 @@ public record ZooKeeperSettings(
         Duration tickTime,
         Duration connectionTimeout,
         @Nullable String auth,
-        @Nullable String ownServer,
         @Nullable ServerLogin login) {
 
     /** The minimum length of a session in ticks. A shorter session leaves no time to renew the lease. */

@@ -14,7 +14,6 @@ import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
-import org.apache.zookeeper.client.HostProvider;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
@@ -82,16 +81,10 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
         this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
         this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
-        this.clientMonitor = new ClientMonitor(this::hostProvider, settings.login());
+        this.clientMonitor = new ClientMonitor(new HostLookup(problems)::servers, settings.login());
         this.client = newClient();
         client.getConnectionStateListenable().addListener(clientMonitor);
         client.getConnectionStateListenable().addListener((ignored, newState) -> onConnectionState(newState));
-    }
-
-    private HostProvider hostProvider(String connectString, int sessionTimeoutMillis) {
-        HostProvider all = new HostLookup(problems).servers(connectString);
-        String ownServer = settings.ownServer();
-        return ownServer == null ? all : LocalFirstHostProvider.of(ownServer, all, sessionTimeoutMillis);
     }
 
     private CuratorFramework newClient() {

@@ -16,6 +16,7 @@ import org.apache.curator.retry.RetryOneTime;
 import org.apache.curator.test.TestingServer;
 import org.apache.zookeeper.ClientCnxn;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.client.StaticHostProvider;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.supervision.Supervised;
@@ -36,14 +37,7 @@ class ClientMonitorTest {
     void connect() throws Exception {
         server = TestZooKeeper.start(100);
         store = new ZooKeeperStore(new ZooKeeperSettings(
-                "test",
-                server.getConnectString(),
-                TestNode.SESSION,
-                TestNode.TICK,
-                Duration.ofSeconds(1),
-                null,
-                null,
-                null));
+                "test", server.getConnectString(), TestNode.SESSION, TestNode.TICK, Duration.ofSeconds(1), null, null));
         store.start();
         first = await().until(store::session, Objects::nonNull);
     }
@@ -90,7 +84,7 @@ class ClientMonitorTest {
         Logger clientLog = (Logger) LoggerFactory.getLogger(ClientCnxn.class);
         clientLog.setLevel(Level.WARN);
         ClientMonitor monitor = new ClientMonitor(
-                (servers, timeout) -> new StaticHostProvider(HostLookup.addresses(servers), name -> {
+                servers -> new StaticHostProvider(new ConnectStringParser(servers).getServerAddresses(), name -> {
                     if (sendThread.complete(Thread.currentThread())) {
                         throw new Unloggable();
                     }

@@ -34,17 +34,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Attacks on the client port of an embedded server by a process on the same machine that has no key. */
+/** Attacks on the client port of the development server by a process on the same machine that has no key. */
 @Timeout(180)
 class ClientPortAuthenticationTest {
-
-    enum Server {
-        QUORUM,
-        DEVELOPMENT
-    }
 
     private static final Duration LONG = Duration.ofSeconds(60);
     private static final String AUTH = "cluster:secret";
@@ -52,8 +45,8 @@ class ClientPortAuthenticationTest {
     private static final byte[] NEXT_KEY = "the next key of the cluster".getBytes(US_ASCII);
 
     private final List<AutoCloseable> opened = new ArrayList<>();
-    private final List<Integer> ports = FreePorts.several(3);
-    private final String address = "127.0.0.1:" + ports.get(0);
+    private final int port = FreePorts.one();
+    private final String address = "127.0.0.1:" + port;
 
     @TempDir
     Path directory;
@@ -68,10 +61,9 @@ class ClientPortAuthenticationTest {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void everyRequestFailsFromTheFirstStartOn(Server kind) throws Exception {
-        start(kind, new ServerLogin(List.of(KEY), null));
+    @Test
+    void everyRequestFailsFromTheFirstStartOn() throws Exception {
+        start(new ServerLogin(List.of(KEY), null));
         ZooKeeper stranger = client();
         stranger.addAuthInfo("digest", "cluster:guess".getBytes(US_ASCII));
 
@@ -90,11 +82,10 @@ class ClientPortAuthenticationTest {
                 .isInstanceOf(NoAuthException.class);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void aComputedSessionPasswordNeitherEndsNorDisconnectsTheMaster(Server kind) throws Exception {
+    @Test
+    void aComputedSessionPasswordNeitherEndsNorDisconnectsTheMaster() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), null);
-        start(kind, login);
+        start(login);
         TestNode master = master(login, null);
         AtomicInteger interruptions = countInterruptions(master);
         long session = master.handle().getSessionId();
@@ -121,7 +112,7 @@ class ClientPortAuthenticationTest {
     @Test
     void fourLetterCommandsAndMalformedPacketsGetNoAnswer() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), null);
-        start(Server.QUORUM, login);
+        start(login);
         master(login, null);
 
         for (String command : List.of("srvr", "ruok", "conf", "cons", "dump", "envi", "mntr", "stat", "\0\0\0\0")) {
@@ -140,7 +131,7 @@ class ClientPortAuthenticationTest {
     @Test
     void idleConnectionsAreLimitedAndDoNotLockOutANode() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), null);
-        start(Server.QUORUM, login);
+        start(login);
         TestNode master = master(login, null);
         AtomicInteger interruptions = countInterruptions(master);
 
@@ -163,7 +154,7 @@ class ClientPortAuthenticationTest {
     @Proof
     @Test
     void sessionsAndRequestsOfGuestsAreLimited() throws Exception {
-        start(Server.DEVELOPMENT, new ServerLogin(List.of(KEY), null));
+        start(new ServerLogin(List.of(KEY), null));
         Socket guest =
                 await().atMost(LONG).until(() -> connect(0, new byte[16]), ClientPortAuthenticationTest::isAnswered);
         byte[] ping =
@@ -185,20 +176,14 @@ class ClientPortAuthenticationTest {
 
     @Proof
     @Test
-    void anOperatorWithTheCredentialsIsAdmittedAndFindsTheRootClosed() throws Exception {
+    void anOperatorWithTheCredentialsIsAdmitted() throws Exception {
         ServerLogin login = new ServerLogin(List.of(KEY), AUTH);
-        start(Server.QUORUM, login);
+        start(login);
         master(login, AUTH);
         ZooKeeper operator = client();
         operator.addAuthInfo("digest", AUTH.getBytes(US_ASCII));
 
         assertThat(operator.getChildren("/ha/test", false)).isNotEmpty();
-        for (String path : List.of("/", "/zookeeper", "/zookeeper/quota")) {
-            await().atMost(LONG)
-                    .untilAsserted(() -> assertThat(operator.getACL(path, null))
-                            .extracting(acl -> acl.getId().getScheme())
-                            .containsExactly("digest"));
-        }
         assertThat(isAnswered(connect(operator.getSessionId(), operator.getSessionPasswd())))
                 .isTrue();
     }
@@ -206,12 +191,12 @@ class ClientPortAuthenticationTest {
     @Proof
     @Test
     void aSessionSurvivesARestartOfTheServerWithTheNextKey() throws Exception {
-        AutoCloseable before = start(Server.QUORUM, new ServerLogin(List.of(KEY, NEXT_KEY), null));
+        AutoCloseable before = start(new ServerLogin(List.of(KEY, NEXT_KEY), null));
         TestNode master = master(new ServerLogin(List.of(KEY, NEXT_KEY), null), null);
         long session = master.handle().getSessionId();
 
         before.close();
-        start(Server.QUORUM, new ServerLogin(List.of(NEXT_KEY), null));
+        start(new ServerLogin(List.of(NEXT_KEY), null));
 
         await().atMost(LONG).until(() -> master.write(Op.check("/ha", -1)) == Code.OK);
         assertThat(master.handle().getSessionId()).isEqualTo(session);
@@ -220,22 +205,15 @@ class ClientPortAuthenticationTest {
         assertThatThrownBy(() -> client().exists("/ha", false)).isInstanceOf(NoAuthException.class);
     }
 
-    private AutoCloseable start(Server kind, ServerLogin login) {
-        if (kind == Server.DEVELOPMENT) {
-            DevelopmentServer server = open(new DevelopmentServer(ports.get(0), directory, TestNode.TICK, login));
-            server.start();
-            await().atMost(LONG).until(server::isHosting);
-            return server;
-        }
-        String listed = "n1@" + address + ":" + ports.get(1) + ":" + ports.get(2);
-        EnsemblePeer peer = open(new EnsemblePeer(
-                EnsembleSettings.parse(List.of(listed), false), "n1", directory, TestNode.TICK, login));
-        peer.start();
-        return peer;
+    private AutoCloseable start(ServerLogin login) {
+        DevelopmentServer server = open(new DevelopmentServer(port, directory, TestNode.TICK, login));
+        server.start();
+        await().atMost(LONG).until(server::isHosting);
+        return server;
     }
 
     private TestNode master(ServerLogin login, String auth) {
-        TestNode node = open(new TestNode(TestNode.node("n1", 1, true), address, address, auth, login, LONG))
+        TestNode node = open(new TestNode(TestNode.node("n1", 1, true), address, auth, login, LONG))
                 .start();
         await().atMost(LONG).until(node::isMaster);
         return node;
@@ -269,7 +247,7 @@ class ClientPortAuthenticationTest {
     }
 
     private Socket send(byte[] bytes) throws IOException {
-        Socket socket = open(new Socket("127.0.0.1", ports.get(0)));
+        Socket socket = open(new Socket("127.0.0.1", port));
         socket.getOutputStream().write(bytes);
         return socket;
     }

@@ -3,7 +3,6 @@ package org.hatask.internal.zookeeper;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,17 +10,16 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import java.util.Properties;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooKeeper;
-import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.hatask.internal.coordination.store.RecordCodec;
 import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.support.Proof;
 import org.hatask.support.net.TcpProxy;
 import org.hatask.support.process.FreePorts;
+import org.hatask.support.zookeeper.ZooKeeperProcess;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -64,30 +62,29 @@ class CutOffServerTest {
         }
         // The first two servers elect the one with the larger id, and the third joins as a follower.
         for (int i = 0; i < SERVERS; i++) {
-            open(EmbeddedZooKeeper.start(
-                    configuration(i, ports),
-                    new InetSocketAddress("127.0.0.1", clientPorts.get(i)),
-                    new NIOServerCnxnFactory()));
+            String name = "s" + i;
+            ZooKeeperProcess server = open(new ZooKeeperProcess(
+                    name, directory, clientPorts.get(i), TestNode.TICK, settings(i, ports), jvm -> jvm));
+            Files.writeString(directory.resolve(name).resolve("myid"), Integer.toString(i + 1));
+            server.process().start();
             if (i >= LEADER) {
                 awaitServing(i);
             }
         }
     }
 
-    private Properties configuration(int self, List<Integer> ports) throws Exception {
-        Path data = directory.resolve("s" + self).resolve("data");
-        Files.createDirectories(data);
-        Files.writeString(data.resolve("myid"), Integer.toString(self + 1));
-        Properties properties = EmbeddedZooKeeper.configuration(data, TestNode.TICK);
-        properties.setProperty("standaloneEnabled", "false");
-        properties.setProperty("syncLimit", Long.toString(SYNC_LIMIT.dividedBy(TestNode.TICK)));
+    private List<String> settings(int self, List<Integer> ports) {
+        List<String> settings = new ArrayList<>(List.of(
+                "initLimit=" + SYNC_LIMIT.dividedBy(TestNode.TICK),
+                "syncLimit=" + SYNC_LIMIT.dividedBy(TestNode.TICK),
+                "maxSessionTimeout=" + LONG.toMillis()));
         for (int i = 0; i < SERVERS; i++) {
             // Each server connects to the leader through its own proxy.
             boolean throughProxy = i == LEADER && self != LEADER;
             int quorumPort = throughProxy ? waysToLeader.get(self).port() : ports.get(3 * i + 1);
-            properties.setProperty("server." + (i + 1), "127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
+            settings.add("server." + (i + 1) + "=127.0.0.1:" + quorumPort + ":" + electionPort(self, i, ports));
         }
-        return properties;
+        return settings;
     }
 
     /**
@@ -107,10 +104,9 @@ class CutOffServerTest {
         return way.port();
     }
 
-    private void awaitServing(int server) throws Exception {
-        try (ZooKeeper client = new ZooKeeper(address(server), 5_000, event -> {})) {
-            await().atMost(LONG).until(() -> client.getState().isConnected());
-        }
+    private void awaitServing(int server) {
+        String mode = server == LEADER ? "leader" : "follower";
+        await().atMost(LONG).until(() -> ZooKeeperProcess.mode(clientPorts.get(server)), mode::equals);
     }
 
     private String address(int server) {

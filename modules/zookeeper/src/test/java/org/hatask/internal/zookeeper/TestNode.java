@@ -44,18 +44,18 @@ final class TestNode extends ElectionNode {
             boolean operated) {
         this(
                 node,
-                new ZooKeeperStore(new ZooKeeperSettings(
-                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, null, null)),
+                new ZooKeeperStore(
+                        new ZooKeeperSettings("test", connectString, session, TICK, Duration.ofSeconds(1), auth, null)),
                 strategy,
                 operated);
     }
 
-    /** A node that logs in to embedded servers. */
-    TestNode(Node node, String connectString, String own, String auth, ServerLogin login, Duration session) {
+    /** A node that logs in to the development server. */
+    TestNode(Node node, String connectString, String auth, ServerLogin login, Duration session) {
         this(
                 node,
                 new ZooKeeperStore(new ZooKeeperSettings(
-                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, own, login)),
+                        "test", connectString, session, TICK, Duration.ofSeconds(1), auth, login)),
                 OLDEST,
                 false);
     }

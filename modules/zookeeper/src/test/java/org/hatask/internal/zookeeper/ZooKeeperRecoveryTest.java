@@ -124,7 +124,6 @@ class ZooKeeperRecoveryTest {
                         TestNode.TICK,
                         Duration.ofSeconds(1),
                         null,
-                        null,
                         null))) {
             ClusterState state = new ClusterState(TestNode.node("n1", 1, true), Runnable::run);
             DeclarationGate gate =

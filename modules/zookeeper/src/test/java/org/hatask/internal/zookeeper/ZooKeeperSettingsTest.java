@@ -27,6 +27,6 @@ class ZooKeeperSettingsTest {
 
     private static ZooKeeperSettings settings(String cluster, Duration session, String auth) {
         return new ZooKeeperSettings(
-                cluster, "localhost:2181", session, Duration.ofSeconds(2), Duration.ofSeconds(2), auth, null, null);
+                cluster, "localhost:2181", session, Duration.ofSeconds(2), Duration.ofSeconds(2), auth, null);
     }
 }

@@ -36,14 +36,7 @@ class ZooKeeperStoreTest extends StoreConformanceTest {
     @Override
     protected CoordinationStore newStore(String nodeId) {
         ZooKeeperStore store = new ZooKeeperStore(new ZooKeeperSettings(
-                "test",
-                server.getConnectString(),
-                sessionTimeout,
-                TestNode.TICK,
-                Duration.ofSeconds(1),
-                null,
-                null,
-                null));
+                "test", server.getConnectString(), sessionTimeout, TestNode.TICK, Duration.ofSeconds(1), null, null));
         store.start();
         return store;
     }

@@ -28,7 +28,7 @@ record Options(Setup setup, Duration length, long seed, FaultSchedule.Profile pr
 
     static final String USAGE = """
             usage: verification/faults/campaign/run [--nodes=2|3|5] [--minutes=3 | --seconds=180] [--seed=<number>] [--profile=all|pauses]
-                                [--election=leader-latch|lowest-node-id|operator] [--ensemble=external|embedded|database]
+                                [--election=leader-latch|lowest-node-id|operator] [--ensemble=external|database]
                                 [--database=h2|postgresql|mariadb] [--mutation=none|no-lease|no-fence|no-guard] [--keep=false|true]""";
 
     Options {

@@ -21,19 +21,19 @@ class OptionsTest {
             "--seed=42",
             "--profile=pauses",
             "--election=lowest-node-id",
-            "--ensemble=embedded",
+            "--ensemble=database",
             "--database=mariadb",
             "--mutation=no-fence"
         });
 
         assertThat(options.setup())
-                .isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.EMBEDDED, TaskDatabase.MARIADB, "no-fence"));
+                .isEqualTo(new Setup(5, Election.LOWEST_NODE_ID, Ensemble.DATABASE, TaskDatabase.MARIADB, "no-fence"));
         assertThat(options.length()).isEqualTo(Duration.ofMinutes(30));
         assertThat(options.seed()).isEqualTo(42);
         assertThat(options.profile()).isEqualTo(FaultSchedule.Profile.PAUSES);
         assertThat(options.toArguments())
                 .isEqualTo("--nodes=5 --seconds=1800 --seed=42 --profile=pauses --election=lowest-node-id"
-                        + " --ensemble=embedded --database=mariadb --mutation=no-fence");
+                        + " --ensemble=database --database=mariadb --mutation=no-fence");
     }
 
     @Test
@@ -49,7 +49,7 @@ class OptionsTest {
         assertThatThrownBy(() -> Options.parse(new String[] {"--hours=1"}))
                 .hasMessage("an argument is '--hours=1' but must be one of those below.");
         assertThatThrownBy(() -> Options.parse(new String[] {"--ensemble=3"}))
-                .hasMessage("--ensemble is '3' but must be one of external, embedded, database.");
+                .hasMessage("--ensemble is '3' but must be one of external, database.");
         assertThatThrownBy(() -> Options.parse(new String[] {"--mutation=all"}))
                 .hasMessage("--mutation is 'all' but must be none, no-lease, no-fence or no-guard.");
     }

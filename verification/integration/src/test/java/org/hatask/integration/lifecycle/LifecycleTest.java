@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import jakarta.annotation.PreDestroy;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,13 +34,11 @@ import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
-import org.hatask.support.process.FreePorts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -352,38 +349,5 @@ class LifecycleTest {
 
         assertThat(desk.master()).isNotBlank();
         await().until(() -> nodes.bean("n1", HaCluster.class).members().size() == 2);
-    }
-
-    @Proof
-    @Test
-    void withAnEmbeddedEnsembleEveryNodeHostsAPeer(@TempDir Path directory) throws Exception {
-        List<Integer> ports = FreePorts.several(9);
-        List<String> peers = new ArrayList<>();
-        for (int i = 0; i < 3; i++) {
-            peers.add("n" + (i + 1) + "@127.0.0.1:" + ports.get(3 * i) + ":" + ports.get(3 * i + 1) + ":"
-                    + ports.get(3 * i + 2));
-        }
-        List<HaCluster> nodes = new ArrayList<>();
-        for (String id : List.of("n1", "n2", "n3")) {
-            nodes.add(application(
-                    id,
-                    TestNodes.KEY,
-                    "ha.zookeeper.embedded.ensemble=" + String.join(",", peers),
-                    "ha.zookeeper.embedded.data-dir=" + directory.resolve(id),
-                    "ha.coordination.session-timeout=6s"));
-        }
-
-        await().atMost(Duration.ofSeconds(150))
-                .until(() -> nodes.stream().allMatch(node -> node.members().size() == 3)
-                        && nodes.stream().filter(HaCluster::isMaster).count() == 1);
-    }
-
-    private HaCluster application(String id, String... properties) {
-        ConfigurableApplicationContext context = TestNodes.application(Application.class)
-                .properties(properties)
-                .properties("ha.node.id=" + id)
-                .run();
-        open.add(context);
-        return context.getBean(HaCluster.class);
     }
 }

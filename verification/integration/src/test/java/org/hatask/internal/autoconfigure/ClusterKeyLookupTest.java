@@ -64,8 +64,7 @@ class ClusterKeyLookupTest {
     @ValueSource(
             strings = {
                 "ha.zookeeper.connect-string=192.0.2.1:2181",
-                "ha.zookeeper.connect-string=127.0.0.1:2181,192.0.2.1:2181",
-                "ha.zookeeper.embedded.ensemble=n1@192.0.2.1,n2@192.0.2.2,n3@192.0.2.3"
+                "ha.zookeeper.connect-string=127.0.0.1:2181,192.0.2.1:2181"
             })
     void nodesOnSeveralMachinesFailToStartWithoutAKeyAndExplainHowToCreateOne(String zooKeeper, CapturedOutput output) {
         assertStartupFails("--" + zooKeeper);

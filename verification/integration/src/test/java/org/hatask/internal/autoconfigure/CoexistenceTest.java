@@ -251,7 +251,6 @@ class CoexistenceTest {
                 "ha.enabled=false",
                 "ha.zookeeper.connect-string=zk:2181",
                 "ha.coordination.type=jdbc",
-                "ha.zookeeper.embedded.ensemble[0]=n1@10.0.0.1",
                 "server.forward-headers-strategy=native")) {
             String[] parts = property.split("=");
             assertThat(exposed(new MockEnvironment().withProperty(parts[0], parts[1])))
@@ -277,9 +276,7 @@ class CoexistenceTest {
     @Test
     void librariesAreQuietUnlessTheApplicationSetsTheirLogLevel() {
         assertThat(logLevels(new MockEnvironment())).containsEntry("org.apache.zookeeper", "ERROR");
-        assertThat(logLevels(new MockEnvironment()
-                        .withProperty("ha.zookeeper.embedded.ensemble", "n1@10.0.0.1")
-                        .withProperty("logging.level.org.apache", "DEBUG")))
+        assertThat(logLevels(new MockEnvironment().withProperty("logging.level.org.apache", "DEBUG")))
                 .containsOnlyKeys("org.apache");
     }
 

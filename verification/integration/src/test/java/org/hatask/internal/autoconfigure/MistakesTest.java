@@ -72,8 +72,7 @@ class MistakesTest {
             Map.entry("ha.topology", "ring"),
             Map.entry("ha.zookeeper.auth", "nobody"),
             Map.entry("ha.zookeeper.connect-string", "zk:port"),
-            Map.entry("ha.groups.accounts.partitions", "0"),
-            Map.entry("ha.zookeeper.embedded.ensemble", "n1"));
+            Map.entry("ha.groups.accounts.partitions", "0"));
 
     /** Map properties whose keys the application chooses. */
     private static final Set<String> MAPS = Set.of("ha.groups", "ha.limits", "ha.tasks");

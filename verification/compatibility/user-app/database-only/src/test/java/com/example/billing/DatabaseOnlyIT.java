@@ -49,7 +49,7 @@ class DatabaseOnlyIT {
                 "--ha.enabled=false",
                 "--ha.coordination.type=zookeeper",
                 "--ha.task-store.type=jdbc",
-                "--ha.zookeeper.embedded.ensemble=n1@127.0.0.1")) {
+                "--ha.zookeeper.connect-string=127.0.0.1:2181")) {
             assertRunsTasks(node.getBean(Billing.class));
         }
     }

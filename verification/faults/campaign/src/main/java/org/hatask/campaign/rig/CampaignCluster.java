@@ -13,7 +13,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -33,7 +32,7 @@ import org.hatask.support.process.JavaProcess;
 
 /**
  * The cluster under test: a database, the coordination servers and the nodes, connected through a {@link Network}. Each is a
- * separate process on the loopback interface, except for ZooKeeper servers that are embedded in the nodes.
+ * separate process on the loopback interface.
  *
  * <p>Each node and server has its own hosts file, which resolves the name of a peer to the proxy for the route to that peer.
  * This gives each pair one route per direction and needs no privileges.
@@ -57,7 +56,7 @@ public final class CampaignCluster implements AutoCloseable {
     private final Http http = new Http();
     private final Map<String, JavaProcess> processes = new HashMap<>();
 
-    /** The coordination servers unless they are embedded, and the task store unless that is H2, by name. */
+    /** The coordination servers, and the task store unless that is H2, by name. */
     private final Map<String, StoreServer> servers = new HashMap<>();
 
     private final Map<String, ShiftedClock> clocks = new HashMap<>();
@@ -85,10 +84,9 @@ public final class CampaignCluster implements AutoCloseable {
         return IntStream.rangeClosed(1, setup.nodes()).mapToObj(i -> "n" + i).toList();
     }
 
-    /** Returns the names of the coordination servers. Embedded servers have the names of their nodes. */
+    /** Returns the names of the coordination servers. */
     List<String> zooKeepers() {
         return switch (setup.ensemble()) {
-            case EMBEDDED -> nodes();
             case EXTERNAL ->
                 IntStream.rangeClosed(1, ZOOKEEPERS).mapToObj(i -> "z" + i).toList();
             case DATABASE -> List.of("z1");
@@ -187,9 +185,7 @@ public final class CampaignCluster implements AutoCloseable {
         for (String name : zooKeepers()) {
             serverPorts.put(name, new int[] {FreePorts.one(), FreePorts.one(), FreePorts.one()});
         }
-        if (setup.ensemble() == Ensemble.EXTERNAL) {
-            addZooKeepers();
-        }
+        addZooKeepers();
     }
 
     private void addZooKeepers() throws IOException {
@@ -227,9 +223,6 @@ public final class CampaignCluster implements AutoCloseable {
             for (String peer : nodes()) {
                 if (!peer.equals(node)) {
                     addRoutes(node, peer, 11, linkPorts.get(peer));
-                    if (setup.ensemble() == Ensemble.EMBEDDED) {
-                        addRoutes(node, peer, 11, serverPorts.get(peer));
-                    }
                 }
             }
             clocks.put(node, new ShiftedClock(shiftedClock, directory.resolve(node + ".clock")));
@@ -280,11 +273,7 @@ public final class CampaignCluster implements AutoCloseable {
         args.addAll(zooKeeperArguments(node));
         return Processes.jvm(node, directory, "org.hatask.campaign.app.CampaignNode")
                 .environment(clocks.get(node).environment())
-                .options(
-                        "-Xmx160m",
-                        "-Djdk.net.hosts.file=" + writeHostsFile(node, nodes(), 11),
-                        // For the embedded ZooKeeper server, if the node has one.
-                        "-Dzookeeper.forceSync=no")
+                .options("-Xmx160m", "-Djdk.net.hosts.file=" + writeHostsFile(node, nodes(), 11))
                 .arguments(args)
                 .build();
     }
@@ -298,12 +287,6 @@ public final class CampaignCluster implements AutoCloseable {
                                 + zooKeepers().stream()
                                         .map(server -> "127.0.0.1:" + addRouteToZooKeeper(node, server))
                                         .collect(Collectors.joining(",")));
-            case EMBEDDED ->
-                List.of(
-                        "--ha.zookeeper.auth=campaign:" + KEY,
-                        "--ha.zookeeper.embedded.data-dir=" + directory.resolve(node + ".zookeeper"),
-                        "--ha.zookeeper.embedded.ensemble="
-                                + nodes().stream().map(this::ensemblePeer).collect(Collectors.joining(",")));
             case DATABASE ->
                 List.of(
                         "--ha.coordination.type=jdbc",
@@ -319,13 +302,6 @@ public final class CampaignCluster implements AutoCloseable {
         return network.addRoute(
                         node, server, Ports.loopback(FreePorts.one()), Ports.loopback(port), () -> isAlive(server))
                 .port();
-    }
-
-    private String ensemblePeer(String node) {
-        return node + "@" + node + ":"
-                + Arrays.stream(serverPorts.get(node))
-                        .mapToObj(Integer::toString)
-                        .collect(Collectors.joining(":"));
     }
 
     private boolean isAlive(String name) {

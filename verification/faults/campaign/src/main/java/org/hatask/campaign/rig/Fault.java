@@ -34,7 +34,7 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         SLOW(3, 2, 10),
         /** Delay and loss between a node and all ZooKeeper servers. */
         ZOOKEEPER_SLOW(3, 2, 10),
-        /** A node is cut off from all ZooKeeper servers. With embedded servers, this also cuts the node off from all other nodes. */
+        /** A node is cut off from all ZooKeeper servers. */
         ZOOKEEPER_CUT(6, 1, 10),
         /** Traffic from a node to ZooKeeper is blocked, but traffic from ZooKeeper still arrives. */
         ZOOKEEPER_CUT_ONE_WAY(3, 1, 10),
@@ -57,9 +57,6 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
         /** Every task on a node throws. Not chosen by weight, so that the retries of a scheduled run outlast this fault. */
         BREAK(0, 2, 5);
 
-        private static final Set<Kind> SERVER_FAULTS =
-                EnumSet.of(ZOOKEEPER_MINORITY, ZOOKEEPER_KILL, ZOOKEEPER_RESTART);
-
         final int weight;
         final int minSeconds;
         final int maxSeconds;
@@ -76,9 +73,7 @@ public record Fault(Duration at, Kind kind, Duration length, boolean onMaster, i
             if (election != Election.OPERATOR) {
                 kinds.remove(PROMOTE);
             }
-            if (ensemble == Ensemble.EMBEDDED) {
-                kinds.removeAll(SERVER_FAULTS);
-            } else if (ensemble == Ensemble.DATABASE) {
+            if (ensemble == Ensemble.DATABASE) {
                 kinds.remove(ZOOKEEPER_MINORITY);
             }
             return kinds;

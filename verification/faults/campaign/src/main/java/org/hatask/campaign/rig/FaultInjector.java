@@ -167,10 +167,10 @@ public final class FaultInjector implements AutoCloseable {
         });
     }
 
-    /** Returns how many nodes must stay up. With fewer, the campaign would test a single node, or a quorum without a majority. */
+    /** Returns how many nodes must stay up. With fewer, the campaign would test a single node. */
     private int minNodesUp() {
         int nodes = cluster.nodes().size();
-        return cluster.setup().ensemble() == Ensemble.EMBEDDED ? nodes / 2 + 1 : Math.min(2, nodes - 1);
+        return Math.min(2, nodes - 1);
     }
 
     /** Counts the other nodes that respond. A node that is still starting cannot take over, and starts are slow on a busy machine. */

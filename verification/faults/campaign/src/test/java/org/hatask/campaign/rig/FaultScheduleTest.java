@@ -49,16 +49,6 @@ class FaultScheduleTest {
     }
 
     @Test
-    void whereEachNodeHostsAPeerThereAreNoServersToKill() {
-        Setup embedded = new Setup(3, Election.LEADER_LATCH, Ensemble.EMBEDDED, TaskDatabase.H2, "none");
-
-        assertThat(FaultSchedule.of(42, HALF_AN_HOUR, embedded, Profile.ALL))
-                .extracting(Fault::kind)
-                .contains(Kind.KILL, Kind.ZOOKEEPER_CUT)
-                .doesNotContain(Kind.ZOOKEEPER_MINORITY, Kind.ZOOKEEPER_KILL, Kind.ZOOKEEPER_RESTART);
-    }
-
-    @Test
     void aScheduleOfPausesHasPausesLongerThanASession() {
         assertThat(FaultSchedule.of(42, HALF_AN_HOUR, THREE, Profile.PAUSES))
                 .isNotEmpty()

@@ -14,10 +14,10 @@ public final class ClusterTool {
 
     private static final String USAGE = """
             Usage: sample-app/cluster up | drill [--coordination=zookeeper|jdbc] [--session-timeout=6s] [--callers=4] [--bookers=12]
-                   sample-app/cluster kill | pause | resume | stop | start  n1 | n2 | n3 | database
+                   sample-app/cluster kill | pause | resume | stop | start  n1 | n2 | n3 | database | zookeeper
                    sample-app/cluster break | repair  n1 | n2 | n3
 
-              up      starts three nodes with an embedded ZooKeeper quorum and a database, and follows their logs
+              up      starts three nodes, a ZooKeeper server and a database, and follows their logs
               drill   starts the same cluster, kills the master and breaks a node under load, and checks the calls and the trades
               kill …  sends SIGKILL, SIGSTOP, SIGCONT or SIGTERM to a process of the running cluster, or restarts it
               break   removes the disk of a running node, so that every task on that node throws; repair restores the disk
@@ -82,7 +82,7 @@ public final class ClusterTool {
     }
 
     /**
-     * Stops following the logs before stopping the cluster. The nodes that stop last lose their ZooKeeper quorum and report an outage,
+     * Stops following the logs before stopping the cluster. The nodes that stop last report the loss of the others,
      * which is of no interest when the whole cluster is removed.
      */
     private void stop(DeskCluster cluster, Timeline timeline) {
@@ -116,9 +116,8 @@ public final class ClusterTool {
         List<String> properties =
                 new ArrayList<>(List.of("--ha.console.enabled=true", "--management.endpoint.ha.access=unrestricted"));
         if (arguments.get(0).equals("up")) {
-            // When a peer is killed, ZooKeeper and Curator can log the broken connection with a stack trace, depending
-            // on
-            // timing. The nodes report the same event in one line.
+            // When ZooKeeper is killed, its client and Curator can log the broken connection with a stack trace.
+            // The nodes report the same event in one line.
             properties.add("--logging.level.org.apache.zookeeper=OFF");
             properties.add("--logging.level.org.apache.curator=OFF");
         } else {
@@ -135,7 +134,7 @@ public final class ClusterTool {
         if (!hasZooKeeper()) {
             return DeskCluster.withDatabase(directory, ports, configured, properties);
         }
-        return DeskCluster.withEmbeddedQuorum(directory, ports, configured, properties);
+        return DeskCluster.withOwnZooKeeper(directory, ports, configured, properties);
     }
 
     private void up(DeskCluster cluster, Timeline timeline) throws IOException {
@@ -183,7 +182,7 @@ public final class ClusterTool {
     private int drill(DeskCluster cluster, Timeline timeline) {
         int callers = Integer.parseInt(option("callers", "4"));
         int bookers = Integer.parseInt(option("bookers", "12"));
-        DrillSummary summary = new DrillSummary(System.out, arguments.contains(ALL_CHECKS), hasZooKeeper());
+        DrillSummary summary = new DrillSummary(System.out, arguments.contains(ALL_CHECKS));
         Verdict verdict = new Verdict();
         boolean passed = false;
         try {

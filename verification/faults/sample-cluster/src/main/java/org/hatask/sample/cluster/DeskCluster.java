@@ -7,26 +7,34 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.hatask.sample.cluster.Rotation.Target;
 import org.hatask.support.process.JavaProcess;
+import org.hatask.support.zookeeper.ZooKeeperProcess;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * The processes of the nodes and their database, with all files in one directory. Thread-safe: the monitor orders launch and
+ * The processes of the nodes, their database and their ZooKeeper, with all files in one directory. Thread-safe: the monitor orders launch and
  * close.
  */
 final class DeskCluster implements AutoCloseable {
 
+    /** A JVM option with a URL, because the sample's jar does not contain this file. */
+    static final String QUIET_LOG =
+            "-Dlogback.configurationFile=" + DeskCluster.class.getResource("/org/hatask/support/logback-quiet.xml");
+
     private static final Duration STOP = Duration.ofSeconds(20);
+
+    /** Shorter than ZooKeeper's default, so that a user can try short session timeouts. */
+    private static final Duration TICK = Duration.ofMillis(500);
 
     private final Path directory;
     private final Ports ports;
     private final H2Process h2;
     private final Database database;
     private final List<NodeProcess> nodes;
+    private final boolean startsZooKeeper;
+    private volatile ZooKeeperProcess zooKeeper;
     private boolean ownsDirectory;
     private boolean keepDirectory;
     private boolean closed;
@@ -36,7 +44,9 @@ final class DeskCluster implements AutoCloseable {
             Ports ports,
             Database configured,
             NodeProcess.Program program,
-            IntFunction<List<String>> nodeProperties) {
+            boolean startsZooKeeper,
+            List<String> nodeProperties) {
+        this.startsZooKeeper = startsZooKeeper;
         this.directory = directory;
         this.ports = ports;
         DeskClient client = new DeskClient(Duration.ofSeconds(2));
@@ -44,7 +54,7 @@ final class DeskCluster implements AutoCloseable {
         this.database = configured == null ? h2.database() : configured;
         this.nodes = IntStream.range(0, Ports.NODES)
                 .mapToObj(i -> {
-                    List<String> properties = new ArrayList<>(nodeProperties.apply(i));
+                    List<String> properties = new ArrayList<>(nodeProperties);
                     if (h2 != null) {
                         properties.addAll(database.nodeArguments());
                     }
@@ -54,32 +64,24 @@ final class DeskCluster implements AutoCloseable {
     }
 
     /**
-     * Creates a cluster whose nodes host the ZooKeeper quorum.
+     * Creates a cluster that starts one ZooKeeper server in a separate process.
      *
      * @param configured the database that the nodes' environment names, or null to start an H2 server
      * @param properties additional properties for every node
      */
-    static DeskCluster withEmbeddedQuorum(Path directory, Ports ports, Database configured, List<String> properties) {
-        String ensemble = IntStream.range(0, Ports.NODES)
-                .mapToObj(i -> id(i) + "@127.0.0.1:" + ports.zooKeeperClient(i) + ":" + ports.zooKeeperPeer(i) + ":"
-                        + ports.zooKeeperElection(i))
-                .collect(Collectors.joining(","));
-        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, i -> {
-            List<String> all = new ArrayList<>(properties);
-            all.add("--ha.zookeeper.embedded.ensemble=" + ensemble);
-            all.add("--ha.zookeeper.embedded.data-dir=" + directory.resolve(id(i)));
-            return all;
-        });
+    static DeskCluster withOwnZooKeeper(Path directory, Ports ports, Database configured, List<String> properties) {
+        List<String> all = new ArrayList<>(properties);
+        all.add("--ha.zookeeper.connect-string=127.0.0.1:" + ports.zooKeeper());
+        all.add("--ha.zookeeper.tick-time=" + TICK.toMillis() + "ms");
+        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, true, all);
     }
 
     /** Creates a cluster of any application that uses an external ZooKeeper and an H2 server. */
     static DeskCluster withZooKeeper(
             Path directory, Ports ports, String connectString, NodeProcess.Program program, List<String> properties) {
-        return new DeskCluster(directory, ports, null, program, i -> {
-            List<String> all = new ArrayList<>(properties);
-            all.add("--ha.zookeeper.connect-string=" + connectString);
-            return all;
-        });
+        List<String> all = new ArrayList<>(properties);
+        all.add("--ha.zookeeper.connect-string=" + connectString);
+        return new DeskCluster(directory, ports, null, program, false, all);
     }
 
     /**
@@ -89,11 +91,9 @@ final class DeskCluster implements AutoCloseable {
      * @param properties additional properties for every node
      */
     static DeskCluster withDatabase(Path directory, Ports ports, Database configured, List<String> properties) {
-        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, i -> {
-            List<String> all = new ArrayList<>(properties);
-            all.add("--ha.coordination.type=jdbc");
-            return all;
-        });
+        List<String> all = new ArrayList<>(properties);
+        all.add("--ha.coordination.type=jdbc");
+        return new DeskCluster(directory, ports, configured, NodeProcess.Program.DESK, false, all);
     }
 
     Database database() {
@@ -104,12 +104,15 @@ final class DeskCluster implements AutoCloseable {
         return nodes;
     }
 
-    /** Returns the nodes, followed by the database server if this cluster starts one. */
+    /** Returns the nodes, followed by the servers that this cluster starts. */
     List<JavaProcess> processes() {
         List<JavaProcess> processes = new ArrayList<>();
         nodes.forEach(node -> processes.add(node.process()));
         if (h2 != null) {
             processes.add(h2.process());
+        }
+        if (zooKeeper != null) {
+            processes.add(zooKeeper.process());
         }
         return processes;
     }
@@ -138,6 +141,9 @@ final class DeskCluster implements AutoCloseable {
     /** Starts all processes and waits until the nodes are ready. */
     void start() {
         ports.requireFree();
+        if (startsZooKeeper) {
+            ports.requireFree(ports.zooKeeper());
+        }
         if (h2 == null) {
             database.requireReachable();
         }
@@ -186,19 +192,32 @@ final class DeskCluster implements AutoCloseable {
         if (h2 != null) {
             h2.startAndAwait();
         }
+        if (startsZooKeeper) {
+            startZooKeeper();
+        }
         nodes.forEach(NodeProcess::start);
     }
 
-    /** Stops the nodes, then the database, and deletes the directory. A concurrent call waits until that is done. */
+    private void startZooKeeper() {
+        zooKeeper = new ZooKeeperProcess(
+                "zookeeper",
+                directory,
+                ports.zooKeeper(),
+                TICK,
+                List.of("maxSessionTimeout=120000", "autopurge.purgeInterval=1"),
+                jvm -> jvm.packagedApplication("sample").options(QUIET_LOG).ignoreCtrlC());
+        zooKeeper.startAndAwait();
+    }
+
+    /** Stops the nodes, then the servers, and deletes the directory. A concurrent call waits until that is done. */
     @Override
     public synchronized void close() {
         if (closed) {
             return;
         }
         closed = true;
-        // The nodes need the database to leave the cluster.
+        // The nodes need the servers to leave the cluster.
         processes().forEach(JavaProcess::resume);
-        // All at once: a node that stopped last would have no ZooKeeper quorum, and would wait for one.
         nodes.forEach(NodeProcess::terminate);
         long deadline = System.nanoTime() + STOP.toNanos();
         nodes.forEach(node -> node.process().waitFor(Duration.ofNanos(deadline - System.nanoTime())));

@@ -7,9 +7,8 @@ import java.time.Duration;
  * Prints the end of the drill's output: a few sentences if all checks have passed, and otherwise the failed checks.
  *
  * @param allChecks whether to print the statistics and the passed checks too
- * @param hasZooKeeper whether the nodes run the ZooKeeper servers
  */
-record DrillSummary(PrintStream out, boolean allChecks, boolean hasZooKeeper) {
+record DrillSummary(PrintStream out, boolean allChecks) {
 
     void print(Drill.Result result, Verdict verdict, Duration elapsed) {
         if (allChecks) {
@@ -24,9 +23,6 @@ record DrillSummary(PrintStream out, boolean allChecks, boolean hasZooKeeper) {
         out.println("PASSED: all " + verdict.size() + " checks, in " + elapsed.toSeconds() + " s."
                 + (allChecks ? "" : " The option --all-checks lists them."));
         result.summary().forEach(sentence -> out.println("- " + sentence));
-        if (hasZooKeeper) {
-            out.println("The kill also ended one of the three ZooKeeper servers, which can delay the takeover.");
-        }
     }
 
     /** Prints the end of a drill that could not continue. */

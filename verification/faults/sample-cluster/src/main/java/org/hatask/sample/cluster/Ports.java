@@ -4,8 +4,8 @@ import java.util.stream.IntStream;
 import org.hatask.support.process.FreePorts;
 
 /**
- * The ports of a cluster, as offsets from a base port: web servers at 0–2, links at 3–5, the database at 10, the embedded
- * quorum at 11–33, and an external ZooKeeper at 40.
+ * The ports of a cluster, as offsets from a base port: web servers at 0–2, links at 3–5, the database at 10, and
+ * ZooKeeper at 40.
  */
 record Ports(int base) {
 
@@ -39,33 +39,18 @@ record Ports(int base) {
         return base + 10;
     }
 
-    int zooKeeperClient(int index) {
-        return base + 11 + index;
-    }
-
-    int zooKeeperPeer(int index) {
-        return base + 21 + index;
-    }
-
-    int zooKeeperElection(int index) {
-        return base + 31 + index;
-    }
-
     int zooKeeper() {
         return base + 40;
     }
 
-    /** @throws ClusterException naming the first port that is taken */
+    /** @throws ClusterException naming the first port of a node or the database that is taken */
     void requireFree() {
         IntStream all = IntStream.concat(
-                IntStream.of(database()),
-                IntStream.range(0, NODES)
-                        .flatMap(i -> IntStream.of(
-                                node(i), link(i), zooKeeperClient(i), zooKeeperPeer(i), zooKeeperElection(i))));
+                IntStream.of(database()), IntStream.range(0, NODES).flatMap(i -> IntStream.of(node(i), link(i))));
         all.sorted().forEach(this::requireFree);
     }
 
-    private void requireFree(int port) {
+    void requireFree(int port) {
         if (FreePorts.isTaken(port)) {
             throw new ClusterException("Port " + port + " is taken. All ports are offsets from BASE_PORT=" + base
                     + ". Choose another base port, for example: BASE_PORT=" + (base + 1000) + " sample-app/cluster up");

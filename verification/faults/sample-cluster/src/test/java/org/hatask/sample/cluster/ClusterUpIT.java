@@ -50,7 +50,7 @@ class ClusterUpIT {
                     .descendants()
                     .filter(child -> child.info().command().orElse("").endsWith("java"))
                     .toList();
-            assertThat(children).as("three nodes and a database").hasSize(Ports.NODES + 1);
+            assertThat(children).as("three nodes, ZooKeeper and a database").hasSize(Ports.NODES + 2);
             assertThat(run).isDirectory();
 
             // Ctrl-C also reaches the children. They have to keep working until the tool stops them.

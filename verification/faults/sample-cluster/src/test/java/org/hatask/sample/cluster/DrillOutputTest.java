@@ -34,7 +34,7 @@ class DrillOutputTest {
     void passedDrillPrintsOnlyItsSummary() {
         verdict.check(true, "good check", "");
 
-        new DrillSummary(out, false, true).print(RESULT, verdict, Duration.ZERO);
+        new DrillSummary(out, false).print(RESULT, verdict, Duration.ZERO);
 
         assertThat(output()).contains("PASSED", "Nothing was lost.").doesNotContain("good check", "statistics");
     }
@@ -45,7 +45,7 @@ class DrillOutputTest {
         verdict.check(true, "good check", "");
         verdict.check(false, "second bad check", "");
 
-        new DrillSummary(out, false, true).print(RESULT, verdict, Duration.ZERO);
+        new DrillSummary(out, false).print(RESULT, verdict, Duration.ZERO);
 
         assertThat(output())
                 .contains("first bad check", "second bad check", "FAILED: 2 of 3 checks")
@@ -56,7 +56,7 @@ class DrillOutputTest {
     void optionPrintsAllChecksAndTheStatistics() {
         verdict.check(true, "good check", "");
 
-        new DrillSummary(out, true, true).print(RESULT, verdict, Duration.ZERO);
+        new DrillSummary(out, true).print(RESULT, verdict, Duration.ZERO);
 
         assertThat(output()).containsSubsequence("statistics", "good check", "PASSED");
     }

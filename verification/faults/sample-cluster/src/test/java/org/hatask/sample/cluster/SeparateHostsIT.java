@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -171,17 +170,19 @@ class SeparateHostsIT {
     }
 
     @Test
-    void aStatefulSetFormsItsOwnQuorum() throws Exception {
-        JsonNode container = Recipes.container("StatefulSet");
-        for (int i = 1; i <= 3; i++) {
-            Map<String, String> variables = Recipes.podVariables(container, "desk-" + (i - 1), address(i));
-            Path names = Files.writeString(
-                    directory.resolve("hosts" + i),
-                    "127.0.0.1 localhost\n10.0.1.2 desk-0.desk-nodes\n10.0.2.2 desk-1.desk-nodes\n10.0.3.2 desk-2.desk-nodes\n");
-            variables.merge("JAVA_TOOL_OPTIONS", " -Djdk.net.hosts.file=" + names, String::concat);
-            variables.replace(
-                    "HA_ZOOKEEPER_EMBEDDED_DATADIR",
-                    directory.resolve("volume" + i).toString());
+    void aDeploymentCoordinatesInZooKeeper() throws Exception {
+        router.start(
+                "zookeeper",
+                DeskCluster.jvm("zookeeper", "org.apache.zookeeper.server.ZooKeeperServerMain", directory)
+                        .options(DeskCluster.QUIET_LOG, "-Dzookeeper.admin.enableServer=false")
+                        .arguments("2181", directory.resolve("zookeeper").toString(), "2000"));
+        JsonNode container = Recipes.container("Deployment");
+        for (int i = 1; i <= 2; i++) {
+            Map<String, String> variables = Recipes.podVariables(container, "desk-7d9f8c6b5-x2k4" + i, address(i));
+            variables.remove("HA_COORDINATION_TYPE");
+            variables.putAll(Recipes.variables("HA_ZOOKEEPER_AUTH"));
+            variables.replace("HA_ZOOKEEPER_CONNECTSTRING", "10.0.1.1:2181");
+            variables.replace("HA_ZOOKEEPER_AUTH", "desk:secret");
             start(host(i), variables);
         }
 
