@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.context.ApplicationContext;
+import org.springframework.core.env.Environment;
 import org.springframework.util.StringUtils;
 
 /**
@@ -44,6 +45,9 @@ record CoordinationServer(
         CloudCheck cloud = new CloudCheck(properties, context.getEnvironment());
         CoordinationEndpoint endpoint =
                 zookeeper.isExternal() ? cloud.external(endpoint(properties)) : cloud.embedded(endpoint(properties));
+        if (!zookeeper.isExternal() && !properties.coordination().singleMachine()) {
+            refuseSettingsForSeveralMachines(properties, context.getEnvironment());
+        }
         NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
         ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
         CoordinationServer server = zookeeper.isExternal()
@@ -55,6 +59,17 @@ record CoordinationServer(
         } catch (RuntimeException e) {
             server.close();
             throw e;
+        }
+    }
+
+    private static void refuseSettingsForSeveralMachines(HaProperties properties, Environment environment) {
+        if (environment.containsProperty("spring.cloud.zookeeper.connect-string")) {
+            throw new MissingStoreException(
+                    "spring.cloud.zookeeper.connect-string is set, but HA Task does not use that property");
+        }
+        if (properties.security().key() != null) {
+            throw new MissingStoreException(
+                    "ha.security.key is set as for several machines, but no coordination store is configured");
         }
     }
 
@@ -132,9 +147,6 @@ record CoordinationServer(
 
     private static CoordinationServer development(
             HaProperties properties, CoordinationEndpoint endpoint, ClusterKeys keys) {
-        if (properties.security().key() != null && !properties.coordination().singleMachine()) {
-            throw new MissingStoreException();
-        }
         HaProperties.ZooKeeperProperties zookeeper = properties.zookeeper();
         // Applications with different keys share this server, so the key file beside its data is accepted, too.
         List<byte[]> accepted = new ArrayList<>(keys.all());
@@ -173,10 +185,9 @@ record CoordinationServer(
 
     private static final class MissingStoreException extends HaException {
 
-        MissingStoreException() {
+        MissingStoreException(String problem) {
             super(
-                    "ha.security.key is set as for several machines, but no coordination store is configured. Each machine"
-                            + " would start its own development ZooKeeper, and elect its own master.",
+                    problem + ". Each machine would start its own development ZooKeeper, and elect its own master.",
                     "Set ha.coordination.type=jdbc to use the application's database, or set ha.zookeeper.connect-string."
                             + " If all nodes run on one machine, set ha.coordination.single-machine=true.",
                     null);

@@ -120,6 +120,23 @@ class ClusterKeyLookupTest {
         assertThat(output).containsPattern("No ZooKeeper is configured.*two masters");
     }
 
+    @Test
+    void withSpringCloudsZooKeeperTheDevelopmentServerNeedsSingleMachine() {
+        ApplicationContextRunner node = new ApplicationContextRunner()
+                .withUserConfiguration(Application.class)
+                .withPropertyValues(
+                        "spring.cloud.zookeeper.connect-string=zk:2181",
+                        "ha.zookeeper.embedded.port=" + FreePorts.one(),
+                        "ha.zookeeper.embedded.data-dir=" + directory);
+
+        node.run(
+                context -> assertThat(context).getFailure().hasStackTraceContaining("set ha.zookeeper.connect-string"));
+        assertThat(directory).isEmptyDirectory();
+
+        node.withPropertyValues("ha.coordination.single-machine=true")
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
     private void assertStartupFails(String... settings) {
         assertThatThrownBy(() -> new SpringApplicationBuilder(Application.class)
                         .web(WebApplicationType.NONE)
