@@ -124,7 +124,7 @@ public @interface HaTask {
      *
      * <p>A label has up to 50 letters, digits, dots, hyphens and underscores, and is case-sensitive. A task has at most 32 labels. If a
      * node with labels has just left, or the calling node has just started, a direct call waits up to {@code ha.election.wait} before it
-     * fails. During a deployment, each node applies the requirements of its own version. A node with {@code ha.enabled=false} has every
+     * fails. During a deployment, each node applies the requirements of its own version. A node with {@code ha.standalone=true} has every
      * label.
      *
      * <pre>

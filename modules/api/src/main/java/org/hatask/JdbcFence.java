@@ -32,7 +32,7 @@ import javax.sql.DataSource;
  */
 public interface JdbcFence {
 
-    /** The epoch of a node with {@code ha.enabled=false}. Such a node may write until the master of a real cluster has written. */
+    /** The epoch of a node with {@code ha.standalone=true}. Such a node may write until the master of a real cluster has written. */
     long NO_CLUSTER = 0;
 
     /**
@@ -41,7 +41,7 @@ public interface JdbcFence {
      * with a group passes the fence of its partition, because each partition has its own master and its own epochs.
      *
      * <p>The default fence is named after {@code ha.cluster}, and the fence of a partition is named like {@code <cluster>/accounts/17}.
-     * With {@code ha.enabled=false}, this method uses {@link #NO_CLUSTER} and also works outside of a task. With the topology {@code
+     * With {@code ha.standalone=true}, this method uses {@link #NO_CLUSTER} and also works outside of a task. With the topology {@code
      * primary-backup}, every task has an epoch.
      *
      * <p>The first use of a name creates its row. If that transaction rolls back while several writers wait, MariaDB aborts all but one of

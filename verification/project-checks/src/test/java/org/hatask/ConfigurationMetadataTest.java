@@ -211,7 +211,7 @@ class ConfigurationMetadataTest {
                     .map(MatchResult::group)
                     .forEach(name -> named.put(name, source.typeName()));
         }
-        assertThat(named).containsKeys("ha.enabled", "ha.election.crash-takeover");
+        assertThat(named).containsKeys("ha.standalone", "ha.election.crash-takeover");
 
         named.keySet()
                 .removeIf(name -> known.stream().anyMatch(other -> (other + ".").startsWith(name + "."))

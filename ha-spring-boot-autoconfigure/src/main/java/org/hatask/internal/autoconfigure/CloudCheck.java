@@ -20,7 +20,7 @@ final class CloudCheck {
         CloudPlatform active = CloudPlatform.getActive(environment);
         boolean allowed = active == null
                 || active == CloudPlatform.NONE
-                || !properties.enabled()
+                || properties.standalone()
                 || properties.coordination().singleMachine()
                 || isBuildMachine(active, environment);
         this.platform = allowed ? null : active;

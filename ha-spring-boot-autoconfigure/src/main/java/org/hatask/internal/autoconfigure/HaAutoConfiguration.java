@@ -121,7 +121,7 @@ public class HaAutoConfiguration {
 
     private static TestSupport testSupport(ConfigurableListableBeanFactory beans) {
         return new TestSupport(
-                !beans.getBean(HaProperties.class).enabled(),
+                beans.getBean(HaProperties.class).standalone(),
                 () -> Transaction.isOpen() || Transaction.isIgnored(),
                 beans.getBeanClassLoader());
     }
@@ -218,7 +218,7 @@ public class HaAutoConfiguration {
         boolean virtualThreads = Runtime.version().feature() >= 21
                 && context.getEnvironment().getProperty("spring.threads.virtual.enabled", Boolean.class, false);
         return new EngineSettings(
-                !properties.enabled(),
+                properties.standalone(),
                 switch (properties.strategy()) {
                     case LEADER_LATCH -> StoreElection.ElectionStrategy.OLDEST;
                     case LOWEST_NODE_ID -> StoreElection.ElectionStrategy.LOWEST_NODE_ID;

@@ -27,7 +27,8 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     ClusterAccess haClusterAccess(HaProperties properties, ApplicationContext context) {
         String cluster = ClusterName.of(properties, context);
-        if (!properties.enabled() || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null) {
+        if (properties.standalone()
+                || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null) {
             return inMemory(cluster, properties, context);
         }
         if (properties.coordination().type() == HaProperties.CoordinationProperties.CoordinationType.JDBC) {

@@ -21,7 +21,7 @@ import org.springframework.core.env.PropertySource;
 
 /**
  * Adds default values for Spring properties. The application can override them, with one exception: in a test,
- * {@code ha.enabled} and the encryption of a standalone node are off unless the test's own properties turn them on.
+ * the node is standalone and does not encrypt tasks, unless the test's own properties change that.
  *
  * <ul>
  *   <li>With the development server, which is the embedded ZooKeeper that runs if no store is configured, {@code
@@ -37,7 +37,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     static final int AFTER_PROPERTIES = LoggingApplicationListener.DEFAULT_ORDER - 5;
 
     private static final String EXPOSURE_PROPERTY = "management.endpoints.web.exposure.include";
-    private static final String ENABLED_PROPERTY = "ha.enabled";
+    private static final String STANDALONE_PROPERTY = "ha.standalone";
     private static final String SOURCE_NAME = "ha-defaults";
 
     /**
@@ -61,7 +61,7 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
                     .getPropertySources()
                     .addAfter(
                             TestSupport.TEST_PROPERTY_SOURCE,
-                            new MapPropertySource("ha-test", Map.of(ENABLED_PROPERTY, "false")));
+                            new MapPropertySource("ha-test", Map.of(STANDALONE_PROPERTY, "true")));
             if (isStandalone(environment)) {
                 // Encryption would need the key of production.
                 environment
@@ -86,11 +86,11 @@ final class HaDefaults implements ApplicationListener<ApplicationEnvironmentPrep
     }
 
     /**
-     * Returns whether {@code ha.enabled} is false, by the same rule as the conditions on that property. {@link
+     * Returns whether {@code ha.standalone} is true, by the same rule as the conditions on that property. {@link
      * PropertyNameCheck} validates the value later.
      */
     static boolean isStandalone(ConfigurableEnvironment environment) {
-        return "false".equalsIgnoreCase(environment.getProperty(ENABLED_PROPERTY));
+        return "true".equalsIgnoreCase(environment.getProperty(STANDALONE_PROPERTY));
     }
 
     /**

@@ -156,7 +156,7 @@ public class HaEndpointAutoConfiguration {
     AlertSender haAlertSender(HaProperties properties, ClusterParts parts, Environment environment) {
         // The tests of an application read its properties. They must not post to the team's chat, and may lack its
         // secret.
-        String url = properties.enabled() ? properties.alerts().webhookUrl() : null;
+        String url = properties.standalone() ? null : properties.alerts().webhookUrl();
         Webhook webhook =
                 url == null ? null : new Webhook(url, properties.alerts().body());
         AlertFormat format = new AlertFormat(

@@ -33,14 +33,14 @@ public class HaFenceAutoConfiguration {
 
     @Bean
     JdbcFence.Factory haFenceFactory(HaProperties properties, ObjectProvider<HaCluster> cluster) {
-        // Only a standalone node (ha.enabled=false) gets the supplier. Its epochs are unrelated to those of a real
+        // Only a standalone node (ha.standalone=true) gets the supplier. Its epochs are unrelated to those of a real
         // cluster, so the fence must recognize them and use NO_CLUSTER instead. In a cluster, the fence uses the epoch
         // of the running task.
         return (dataSource, defaultFenceName) -> new TableFence(
                 dataSource,
                 new Schema(properties.jdbc().tablePrefix(), properties.jdbc().createsTables()),
                 defaultFenceName,
-                properties.enabled() ? null : () -> standaloneEpoch(cluster.getIfAvailable()));
+                properties.standalone() ? () -> standaloneEpoch(cluster.getIfAvailable()) : null);
     }
 
     /**

@@ -40,8 +40,8 @@ import org.springframework.util.unit.DataSize;
 /**
  * Configuration properties of HA Task.
  *
- * @param enabled whether this node joins a cluster. If false, the node is a cluster of its own.
- *     Defaults to false in a @SpringBootTest
+ * @param standalone whether this node is a cluster of its own. It is then the master, and runs every schedule regardless of other
+ *     instances. Defaults to true in a @SpringBootTest
  * @param cluster name of the cluster. Nodes with the same name and the same ZooKeeper or database form one cluster.
  *     Defaults to spring.application.name, or else to the application's main class
  * @param topology how roles are assigned to nodes
@@ -69,7 +69,7 @@ import org.springframework.util.unit.DataSize;
  */
 @ConfigurationProperties("ha")
 public record HaProperties(
-        @DefaultValue("true") boolean enabled,
+        @DefaultValue("false") boolean standalone,
         @Nullable String cluster,
         @DefaultValue("cluster") Topology topology,
         @DefaultValue("warm") Standby standby,
@@ -193,9 +193,8 @@ public record HaProperties(
      * node exists.
      */
     NodeProperties ownNode() {
-        return enabled
-                ? node
-                : new NodeProperties(
+        return standalone
+                ? new NodeProperties(
                         node.id(),
                         node.host(),
                         node.port(),
@@ -204,7 +203,8 @@ public record HaProperties(
                         true,
                         node.weight(),
                         node.zone(),
-                        node.labels());
+                        node.labels())
+                : node;
     }
 
     /**
@@ -215,7 +215,7 @@ public record HaProperties(
         if (topology == Topology.PRIMARY_BACKUP && declared != Role.ALL) {
             return Role.MASTER;
         }
-        return enabled || declared != Role.WORKER ? declared : Role.ANY;
+        return standalone && declared == Role.WORKER ? Role.ANY : declared;
     }
 
     /** Returns the configured election strategy, or the default of the topology. */

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
  * primary-backup topology. On the other nodes, using such a bean throws a {@link StandbyException}.
  */
 @AutoConfiguration(after = HaAutoConfiguration.class)
-@ConditionalOnProperty(prefix = "ha", name = "enabled", matchIfMissing = true)
+@ConditionalOnProperty(prefix = "ha", name = "standalone", havingValue = "false", matchIfMissing = true)
 @Conditional(HaStandbyAutoConfiguration.OnColdStandby.class)
 public class HaStandbyAutoConfiguration {
 

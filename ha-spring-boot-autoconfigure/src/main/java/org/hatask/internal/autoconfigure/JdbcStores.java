@@ -120,7 +120,7 @@ final class JdbcStores {
      */
     private String storedClusterName() {
         String name = ClusterName.of(properties, context);
-        if (properties.enabled()) {
+        if (!properties.standalone()) {
             return name;
         }
         return name

@@ -10,8 +10,10 @@ import org.hatask.HaException;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.event.ApplicationContextInitializedEvent;
 import org.springframework.boot.context.properties.bind.Name;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
@@ -28,13 +30,14 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
 
     /** Only true and false are valid, because some of these properties are compared as text before they are bound. */
     private static final List<String> SWITCHES =
-            List.of("ha.enabled", "ha.console.enabled", "ha.election.crash-takeover");
+            List.of("ha.standalone", "ha.console.enabled", "ha.election.crash-takeover");
 
     @Override
     public void onApplicationEvent(ApplicationContextInitializedEvent event) {
         ConfigurableEnvironment environment = event.getApplicationContext().getEnvironment();
         UnboundElementsSourceFilter applicationSources = new UnboundElementsSourceFilter();
         ConfigurationPropertySources.get(environment).forEach(source -> {
+            refuseEnabled(source, environment);
             if (Variable.isEnvironment(source) || !applicationSources.apply(source)) {
                 // Environment variables and system properties may belong to other programs, so they cause only a
                 // warning.
@@ -44,6 +47,20 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
             }
         });
         SWITCHES.forEach(name -> checkSwitch(name, environment.getProperty(name)));
+    }
+
+    /** Rejects the usual guess for switching a starter off. An environment variable of that name may belong to another program. */
+    private static void refuseEnabled(ConfigurationPropertySource source, ConfigurableEnvironment environment) {
+        ConfigurationProperty enabled = source.getConfigurationProperty(Variable.HA.append("enabled"));
+        if (enabled == null) {
+            return;
+        }
+        if (!Variable.isEnvironment(source)) {
+            throw new NoOffSwitchException("property " + enabled.getName());
+        }
+        if ("false".equalsIgnoreCase(enabled.getValue().toString()) && !environment.containsProperty("ha.standalone")) {
+            throw new NoOffSwitchException("environment variable HA_ENABLED");
+        }
     }
 
     private static void checkSwitch(String name, @Nullable String value) {
@@ -105,6 +122,16 @@ final class PropertyNameCheck implements ApplicationListener<ApplicationContextI
         return nameAnnotation != null
                 ? nameAnnotation.value()
                 : setting.getName().replaceAll("([A-Z])", "-$1").toLowerCase(Locale.ROOT);
+    }
+
+    private static final class NoOffSwitchException extends HaException {
+        NoOffSwitchException(String setting) {
+            super(
+                    "The " + setting + " is set, but HA Task has no such switch.",
+                    "Remove it. To run without a cluster, set ha.standalone=true: each instance is then a master, and runs"
+                            + " every schedule. With ha.standalone=false, the instances form a cluster.",
+                    null);
+        }
     }
 
     private static final class InvalidSwitchException extends HaException {

@@ -53,7 +53,7 @@ final class TrainingRun implements ApplicationContextInitializer<ConfigurableApp
                 Map.entry("ha.task-store.encrypt", "false"),
                 Map.entry("ha.task-store.accept-unencrypted", "false"));
         context.getEnvironment().getPropertySources().addFirst(new MapPropertySource("ha-training-run", properties));
-        // Unlike ha.enabled=false, this keeps a cold standby from creating its components.
+        // Unlike ha.standalone=true, this keeps a cold standby from creating its components.
         context.getBeanFactory().registerSingleton("haMemoryServer", new MemoryServer());
         context.addBeanFactoryPostProcessor(TrainingRun::replaceFences);
     }

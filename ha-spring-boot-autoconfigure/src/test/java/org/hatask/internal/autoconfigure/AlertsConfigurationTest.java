@@ -23,7 +23,7 @@ class AlertsConfigurationTest {
                     HaEndpointAutoConfiguration.class,
                     LoadBalancerAutoConfiguration.class,
                     UtilAutoConfiguration.class))
-            .withPropertyValues("ha.enabled=false", "ha.alerts.webhook-url=https://chat.invalid/t0ken");
+            .withPropertyValues("ha.standalone=true", "ha.alerts.webhook-url=https://chat.invalid/t0ken");
 
     @Test
     void aStandaloneNodeSendsNoAlertsAndNeedsNoValidUrl() {
@@ -52,8 +52,8 @@ class AlertsConfigurationTest {
                             .getProperty()
                             .getValue())
                     .isEqualTo("******");
-            assertThat(env.environmentEntry("ha.enabled").getProperty().getValue())
-                    .isEqualTo("false");
+            assertThat(env.environmentEntry("ha.standalone").getProperty().getValue())
+                    .isEqualTo("true");
             assertThat(context.getBean(HaProperties.class).toString()).doesNotContain("t0ken");
         });
     }

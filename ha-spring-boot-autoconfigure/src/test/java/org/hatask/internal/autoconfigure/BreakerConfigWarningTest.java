@@ -43,7 +43,7 @@ class BreakerConfigWarningTest {
                 .withBean(
                         CircuitBreakerRegistry.class,
                         () -> CircuitBreakerRegistry.of(Map.of(configName, CircuitBreakerConfig.ofDefaults())))
-                .withPropertyValues("ha.enabled=false")
+                .withPropertyValues("ha.standalone=true")
                 .withPropertyValues(properties)
                 .run(context -> assertThat(context).hasNotFailed());
     }

@@ -74,7 +74,7 @@ class CloudPlatformTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"ha.coordination.single-machine=true", "ha.enabled=false", "spring.main.cloud-platform=none"})
+            strings = {"ha.coordination.single-machine=true", "ha.standalone=true", "spring.main.cloud-platform=none"})
     void theUserCanAskForASingleMachine(String property) {
         node().withPropertyValues("DYNO=web.1", property)
                 .run(context -> assertThat(context).hasSingleBean(HaCluster.class));
@@ -84,7 +84,7 @@ class CloudPlatformTest {
     void aSpringBootTestOnThePlatformMayUseTheDevelopmentServer() {
         node().withSystemProperties("DYNO=ci.1")
                 .withInitializer(context ->
-                        TestPropertySourceUtils.addInlinedPropertiesToEnvironment(context, "ha.enabled=true"))
+                        TestPropertySourceUtils.addInlinedPropertiesToEnvironment(context, "ha.standalone=false"))
                 .run(context -> assertThat(context).hasSingleBean(HaCluster.class));
     }
 }

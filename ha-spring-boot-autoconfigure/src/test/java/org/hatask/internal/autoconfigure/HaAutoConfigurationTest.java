@@ -145,7 +145,7 @@ class HaAutoConfigurationTest {
     @Test
     void whenDisabledTheApplicationIsASingleNodeCluster() {
         runner.withUserConfiguration(WithDesk.class)
-                .withPropertyValues("ha.enabled=false")
+                .withPropertyValues("ha.standalone=true")
                 .run(context -> {
                     assertThat(context.getBean(HaCluster.class).isMaster()).isTrue();
                     assertThat(context.getBean(Desk.class).any()).isEqualTo(1);

@@ -31,7 +31,7 @@ class HaFenceAutoConfigurationTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(HaFenceAutoConfiguration.class))
             .withConfiguration(Contexts.DATABASE)
-            .withPropertyValues("spring.application.name=pricing desk", "ha.enabled=false");
+            .withPropertyValues("spring.application.name=pricing desk", "ha.standalone=true");
 
     static class Ledger {
         Ledger(JdbcFence fence) {}

@@ -76,7 +76,7 @@ class HaTaskStoreAutoConfigurationTest {
     void aStandaloneNodeKeepsItsTasksApartFromTheClusterAndAcrossRestarts() {
         ApplicationContextRunner member =
                 withDatabase.withPropertyValues("spring.datasource.url=jdbc:h2:mem:standalone;DB_CLOSE_DELAY=-1");
-        ApplicationContextRunner standalone = member.withPropertyValues("ha.enabled=false");
+        ApplicationContextRunner standalone = member.withPropertyValues("ha.standalone=true");
 
         standalone.run(context -> context.getBean(TaskStore.class).pause("mail"));
 

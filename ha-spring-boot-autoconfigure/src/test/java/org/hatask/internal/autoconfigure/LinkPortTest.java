@@ -126,7 +126,7 @@ class LinkPortTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"ha.link.enabled=false", "ha.enabled=false"})
+    @ValueSource(strings = {"ha.link.enabled=false", "ha.standalone=true"})
     void aNodeThatNeedsNoPortOpensNone(String setting) throws IOException {
         try (ServerSocket busy = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
             web.withPropertyValues(setting, "ha.link.port=" + busy.getLocalPort())

@@ -42,7 +42,7 @@ class StoreSelectionTest {
 
     /** Spring AOT fixes the bean definitions during the build, and would ignore a property that changes them. */
     @ParameterizedTest
-    @ValueSource(strings = {"ha.enabled=false", "ha.coordination.type=jdbc", "ha.task-store.type=jdbc"})
+    @ValueSource(strings = {"ha.standalone=true", "ha.coordination.type=jdbc", "ha.task-store.type=jdbc"})
     void theBeanDefinitionsDoNotDependOnTheStores(String property) {
         assertThat(beanNames(node.withPropertyValues(property))).isEqualTo(beanNames(node));
     }

@@ -18,7 +18,7 @@ class TaskStoreAdviceTest {
                     HaCoordinationAutoConfiguration.class,
                     HaTaskStoreAutoConfiguration.class))
             .withConfiguration(Contexts.DATABASE)
-            .withPropertyValues("ha.enabled=false")
+            .withPropertyValues("ha.standalone=true")
             .withBean(Mails.class);
 
     static class Mails {

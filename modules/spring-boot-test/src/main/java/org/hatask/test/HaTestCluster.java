@@ -130,7 +130,7 @@ public final class HaTestCluster {
     /** Starts a node. All nodes share Spring Boot's embedded test database, so only the first node initializes the schema. */
     NodeProcess startProcess(HaTestNode node, List<String> additional) {
         List<String> properties = new ArrayList<>(List.of(
-                "ha.enabled=true",
+                "ha.standalone=false",
                 "ha.coordination.single-machine=true", // The build may run on a cloud platform.
                 "ha.task-store.encrypt=false", // Encryption would need the key of production.
                 "ha.cluster=" + name,

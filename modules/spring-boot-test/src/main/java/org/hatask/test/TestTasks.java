@@ -55,9 +55,9 @@ public final class TestTasks {
     private volatile Instant now = Instant.now();
 
     TestTasks(TaskManager manager, Environment environment) {
-        if (!"false".equalsIgnoreCase(environment.getProperty("ha.enabled"))) {
+        if (!"true".equalsIgnoreCase(environment.getProperty("ha.standalone"))) {
             throw new IllegalStateException(
-                    "@AutoConfigureTestTasks deletes all tasks before each test, so its node must not join a cluster. Set ha.enabled=false in the test.");
+                    "@AutoConfigureTestTasks deletes all tasks before each test, so its node must not join a cluster. Set ha.standalone=true in the test.");
         }
         runtime = manager.runManually();
     }

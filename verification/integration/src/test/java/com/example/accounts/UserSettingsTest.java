@@ -101,7 +101,7 @@ class UserSettingsTest {
         return new SpringApplicationBuilder(Application.class)
                 .sources(beans)
                 .web(WebApplicationType.NONE)
-                .properties("ha.enabled=false", "spring.main.banner-mode=off", property)
+                .properties("ha.standalone=true", "spring.main.banner-mode=off", property)
                 .run();
     }
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The values of the properties {@code ha.*} that the engine uses.
  *
- * @param standalone whether this node is a cluster of its own ({@code ha.enabled=false})
+ * @param standalone whether this node is a cluster of its own ({@code ha.standalone=true})
  * @param onlyMasterAcceptsTraffic true in the primary-backup topology
  * @param partitions the number of partitions by group; null if the topology has no groups
  * @param generatedKey whether nodes that share a database use keys that their machines have generated

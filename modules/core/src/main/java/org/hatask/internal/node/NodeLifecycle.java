@@ -145,7 +145,7 @@ public final class NodeLifecycle
         parts.groups().start();
         running = true;
         if (parts.settings.standalone()) {
-            log.info("ha.enabled=false (the default in a @SpringBootTest): this node is a cluster of its own. "
+            log.info("ha.standalone=true (the default in a @SpringBootTest): this node is a cluster of its own. "
                     + "It is the master and runs all schedules, regardless of other instances of the application");
             // The application must never see a standalone node without a master.
             CompletableFuture<Void> promoted = new CompletableFuture<>();

@@ -73,6 +73,6 @@ final class RestCalls implements CallContender {
         return WebApplication.start(
                 Application.class,
                 position,
-                Stream.concat(Stream.of("ha.enabled=false"), servers).toList());
+                Stream.concat(Stream.of("ha.standalone=true"), servers).toList());
     }
 }

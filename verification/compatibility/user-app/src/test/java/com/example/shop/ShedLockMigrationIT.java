@@ -131,8 +131,8 @@ class ShedLockMigrationIT {
             }
         });
         load.start();
-        ConfigurableApplicationContext a = node(Version1.class, "a", "--ha.enabled=false");
-        ConfigurableApplicationContext b = node(Version1.class, "b", "--ha.enabled=false");
+        ConfigurableApplicationContext a = node(Version1.class, "a", "--ha.standalone=true");
+        ConfigurableApplicationContext b = node(Version1.class, "b", "--ha.standalone=true");
         try {
             awaitTicks(1);
             for (Class<?> version : new Class<?>[] {Version2.class, Version3.class}) {

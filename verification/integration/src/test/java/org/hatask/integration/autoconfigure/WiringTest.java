@@ -50,7 +50,7 @@ class WiringTest {
     private static ConfigurableApplicationContext start(Class<?>... sources) {
         return new SpringApplicationBuilder(sources)
                 .web(WebApplicationType.NONE)
-                .run("--ha.enabled=false", "--ha.task-store.type=jdbc");
+                .run("--ha.standalone=true", "--ha.task-store.type=jdbc");
     }
 
     @Test

@@ -78,7 +78,7 @@ class WithoutTaskStoreTest {
         assertThatThrownBy(() -> TestNodes.application(WithoutTasks.class)
                         .sources(bean)
                         .web(WebApplicationType.NONE)
-                        .run("--ha.enabled=false"))
+                        .run("--ha.standalone=true"))
                 .rootCause()
                 .hasMessageContaining(problem)
                 .hasMessageContainingAll(REMEDY);

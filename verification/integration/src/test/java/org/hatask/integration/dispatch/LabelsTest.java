@@ -283,7 +283,7 @@ class LabelsTest {
     void aStandaloneNodeHasEveryLabel() {
         try (var context = new SpringApplicationBuilder(Application.class)
                 .web(WebApplicationType.NONE)
-                .run("--ha.enabled=false", "--ha.task-store.type=jdbc")) {
+                .run("--ha.standalone=true", "--ha.task-store.type=jdbc")) {
             assertThat(context.getBean(Work.class).render()).isEqualTo("alone");
             assertThat(context.getBean(Work.class).train()).isEqualTo("alone");
         }

@@ -53,7 +53,7 @@ import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.event.TransactionalEventListener;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Tests the threads and the declarations of {@link MasterOnly} beans, on a node with {@code ha.enabled=false}. */
+/** Tests the threads and the declarations of {@link MasterOnly} beans, on a node with {@code ha.standalone=true}. */
 @EachGeneration
 @Timeout(120)
 class MasterOnlyStandaloneTest {
@@ -62,7 +62,7 @@ class MasterOnlyStandaloneTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()
             .withUserConfiguration(Application.class)
-            .withPropertyValues("ha.enabled=false", "ha.cluster=test", "ha.groups.accounts.partitions=4");
+            .withPropertyValues("ha.standalone=true", "ha.cluster=test", "ha.groups.accounts.partitions=4");
 
     @Configuration(proxyBeanMethods = false)
     @EngineAlone

@@ -77,7 +77,7 @@ class AddedLibrariesTest {
     @Test
     void theApplicationsComponentsMayHaveTheNamesOfResilience4jsBeans() {
         new ApplicationContextRunner()
-                .withPropertyValues(Boot.NO_DATABASE, "ha.enabled=false")
+                .withPropertyValues(Boot.NO_DATABASE, "ha.standalone=true")
                 .withBean("rateLimiterAspect", OwnComponent.class)
                 .withBean("retryRegistry", OwnComponent.class)
                 .withBean("circuitBreakerAspect", OwnComponent.class)

@@ -248,7 +248,7 @@ class CoexistenceTest {
         assertThat(exposed(new MockEnvironment().withProperty("management.endpoints.web.exposure.include[0]", "info")))
                 .isNull();
         for (String property : List.of(
-                "ha.enabled=false",
+                "ha.standalone=true",
                 "ha.zookeeper.connect-string=zk:2181",
                 "ha.coordination.type=jdbc",
                 "server.forward-headers-strategy=native")) {
@@ -261,13 +261,14 @@ class CoexistenceTest {
 
     @Test
     void aTestRunsAsASingleNodeClusterByDefault() {
-        assertThat(inTest("server.port", "-1").getProperty("ha.enabled")).isEqualTo("false");
-        assertThat(inTest("ha.enabled", "true").getProperty("ha.enabled")).isEqualTo("true");
+        assertThat(inTest("server.port", "-1").getProperty("ha.standalone")).isEqualTo("true");
+        assertThat(inTest("ha.standalone", "false").getProperty("ha.standalone"))
+                .isEqualTo("false");
     }
 
     /** Returns the test environment of an application whose own configuration joins a cluster. */
     private static MockEnvironment inTest(String property, String value) {
-        MockEnvironment environment = new MockEnvironment().withProperty("ha.enabled", "true");
+        MockEnvironment environment = new MockEnvironment().withProperty("ha.standalone", "false");
         TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, property + "=" + value);
         HaDefaults.addDefaults(environment);
         return environment;
@@ -293,7 +294,7 @@ class CoexistenceTest {
         assertThat(logLevels(new MockEnvironment().withProperty("ha.coordination.type", "jdbc"))
                         .keySet())
                 .noneMatch(logger -> logger.startsWith("org.apache"));
-        assertThat(logLevels(new MockEnvironment().withProperty("ha.enabled", "false"))
+        assertThat(logLevels(new MockEnvironment().withProperty("ha.standalone", "true"))
                         .keySet())
                 .noneMatch(logger -> logger.startsWith("org.apache"));
     }

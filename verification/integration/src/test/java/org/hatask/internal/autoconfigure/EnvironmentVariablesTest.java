@@ -87,7 +87,22 @@ class EnvironmentVariablesTest {
                 .environment(environment)
                 .web(WebApplicationType.NONE)
                 .bannerMode(Banner.Mode.OFF)
-                .properties("ha.enabled=false");
+                .properties(application == NoBeans.class ? Map.of() : Map.of("ha.standalone", true));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HA_ENABLED=false, --other", "HA_STANDALONE=true, --ha.enabled=false", "OTHER=1, --ha.enabled=true"})
+    void aSwitchNamedEnabledStopsTheStartAndExplainsStandalone(String variable, String argument) {
+        assertThatThrownBy(() -> with(NoBeans.class, variable).run(argument))
+                .hasMessageContaining("ha.standalone=true: each instance is then a master");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"HA_ENABLED=true", "HA_ENABLED=yes", "HA_ENABLED=false HA_STANDALONE=false"})
+    void aVariableNamedEnabledMayBelongToAnotherProgram(String variables, CapturedOutput output) {
+        with(NoBeans.class, variables).run().close();
+
+        assertThat(output).doesNotContain("HA_ENABLED");
     }
 
     @ParameterizedTest

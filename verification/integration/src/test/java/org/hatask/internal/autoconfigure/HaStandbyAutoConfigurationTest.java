@@ -232,7 +232,7 @@ class HaStandbyAutoConfigurationTest {
     @Test
     void switchedOffMarkedBeansExistFromTheStart() {
         cold.withUserConfiguration(WithDesk.class)
-                .withPropertyValues("ha.enabled=false")
+                .withPropertyValues("ha.standalone=true")
                 .run(context -> {
                     assertThat(MADE).hasValue(1);
                     assertThat(context).doesNotHaveBean(ColdStandby.class);

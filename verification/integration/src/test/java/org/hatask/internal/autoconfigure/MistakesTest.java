@@ -130,7 +130,7 @@ class MistakesTest {
 
     /** Spring Boot binds these values to false, but its conditions treat them as true. */
     @ParameterizedTest
-    @ValueSource(strings = {"ha.enabled=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
+    @ValueSource(strings = {"ha.standalone=off", "ha.console.enabled=no", "ha.election.crash-takeover=0"})
     void ambiguousBooleanValuesFailStartup(String setting, CapturedOutput output) {
         assertStartupFails(output, "Set it to true or false", setting);
     }

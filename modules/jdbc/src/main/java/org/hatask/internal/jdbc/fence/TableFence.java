@@ -79,7 +79,7 @@ public final class TableFence implements JdbcFence, InitializingBean {
     private record FoundTable(TableLocation location, SqlTemplates templates) {}
 
     /**
-     * Creates the fence for a node that may run standalone, which means with {@code ha.enabled=false}.
+     * Creates the fence for a node that may run standalone, which means with {@code ha.standalone=true}.
      *
      * @param dataSource the data source of the fenced transactions
      * @param defaultName the fence name that {@link #pass()} uses. This is the cluster name, because the epochs of two

@@ -46,7 +46,7 @@ class DatabaseOnlyIT {
     @Test
     void aNodeWithoutAClusterIgnoresZooKeeperSettings() throws Exception {
         try (ConfigurableApplicationContext node = start(
-                "--ha.enabled=false",
+                "--ha.standalone=true",
                 "--ha.coordination.type=zookeeper",
                 "--ha.task-store.type=jdbc",
                 "--ha.zookeeper.connect-string=127.0.0.1:2181")) {

@@ -29,7 +29,7 @@ open class Suspending {
 }
 
 fun main() {
-    runApplication<PlainApplication>("--ha.enabled=false", "--spring.main.web-application-type=none").use { context ->
+    runApplication<PlainApplication>("--ha.standalone=true", "--spring.main.web-application-type=none").use { context ->
         println("equal: " + (context.getBean(People::class.java).find(Id(1), listOf("a")) == Nobody to listOf("a")))
         val error = runCatching { context.beanFactory.createBean(Suspending::class.java) }.exceptionOrNull()!!
         println((NestedExceptionUtils.getMostSpecificCause(error) as HaException).remedy())

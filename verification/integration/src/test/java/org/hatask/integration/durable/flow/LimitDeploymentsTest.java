@@ -180,7 +180,7 @@ class LimitDeploymentsTest {
         new ApplicationContextRunner()
                 .withUserConfiguration(WithoutTestKit.class)
                 .withPropertyValues(
-                        "ha.enabled=false",
+                        "ha.standalone=true",
                         "ha.cluster=test",
                         "ha.task-store.type=jdbc",
                         "spring.datasource.name=" + UUID.randomUUID())

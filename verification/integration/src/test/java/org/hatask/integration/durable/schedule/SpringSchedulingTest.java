@@ -105,7 +105,7 @@ class SpringSchedulingTest {
     @BeforeAll
     static void start() {
         node = TestNodes.application(Application.class)
-                .properties("ha.enabled=false", "ha.task-store.type=jdbc", "spring.autoconfigure.exclude=")
+                .properties("ha.standalone=true", "ha.task-store.type=jdbc", "spring.autoconfigure.exclude=")
                 .run();
     }
 
