@@ -19,7 +19,10 @@ import org.hatask.internal.jdbc.transaction.TransactionalTasks;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Supervisor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.actuate.autoconfigure.endpoint.condition.ConditionalOnAvailableEndpoint;
 import org.springframework.boot.actuate.endpoint.OperationFilter;
 import org.springframework.boot.actuate.endpoint.SanitizingFunction;
@@ -27,6 +30,7 @@ import org.springframework.boot.actuate.endpoint.web.WebOperation;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -46,6 +50,8 @@ import org.springframework.util.ClassUtils;
 @ConditionalOnBean(Engine.class)
 public class HaEndpointAutoConfiguration {
 
+    private static final Logger log = LoggerFactory.getLogger(HaEndpointAutoConfiguration.class);
+
     @Bean
     @ConditionalOnAvailableEndpoint
     HaEndpoint haEndpoint(HaReporter reporter, ClusterParts parts, TaskManager durable, HaProperties properties) {
@@ -55,6 +61,19 @@ public class HaEndpointAutoConfiguration {
                 durable,
                 properties.taskStore().encrypt(),
                 properties.console().showValues());
+    }
+
+    /** Explains the 404 that follows a move from the development server, the only store that exposes the endpoint by default. */
+    @Bean
+    @ConditionalOnWebApplication
+    SmartInitializingSingleton haExposureAdvice(HaProperties properties, Environment environment) {
+        return () -> {
+            boolean isExpected = !properties.standalone() || EndpointExposure.hasConsole(environment);
+            if (isExpected && EndpointExposure.of(environment) == EndpointExposure.NONE) {
+                log.info("/actuator/ha is not exposed over HTTP. To use it or the console, add ha to"
+                        + " management.endpoints.web.exposure.include, as in 'health,ha', and protect the endpoint");
+            }
+        };
     }
 
     @Bean

@@ -291,10 +291,10 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
         switch (now) {
             case CONNECTED ->
                 log.info(
-                        "[{}] Connected to ZooKeeper at {} after {}",
+                        "[{}] Connected to ZooKeeper at {}{}",
                         settings.cluster(),
                         settings.connectString(),
-                        Durations.format(lasted));
+                        before == Connectivity.CONNECTING ? "" : " after " + Durations.format(lasted));
             case SUSPENDED ->
                 log.warn(
                         "[{}] Lost the connection to ZooKeeper at {}; reconnecting. This node's leases expire unless it reconnects in time,"

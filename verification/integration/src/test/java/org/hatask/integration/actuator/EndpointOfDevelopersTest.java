@@ -21,15 +21,18 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.apache.curator.test.TestingServer;
 import org.hatask.integration.Boot;
 import org.hatask.integration.OnNetty;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
+import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -38,6 +41,8 @@ import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.actuate.endpoint.jmx.JmxEndpointsSupplier;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointsSupplier;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.boot.web.servlet.ServletRegistrationBean;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -248,6 +253,24 @@ class EndpointOfDevelopersTest {
                             .fieldNames())
                     .toIterable()
                     .containsExactlyInAnyOrder("level", "canRun");
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void withAnExternalZooKeeperTheLogNamesTheExposureProperty(CapturedOutput output) throws Exception {
+        try (TestingServer zooKeeper = TestZooKeeper.start(100);
+                ConfigurableApplicationContext node = start(
+                        WebApplicationType.SERVLET,
+                        TestNodes.KEY,
+                        "ha.zookeeper.connect-string=" + zooKeeper.getConnectString(),
+                        "ha.console.enabled=true",
+                        "logging.level.org.hatask=INFO")) {
+            assertThat(ask(node, "GET", "/actuator/ha", "Host: localhost")).isEqualTo("404");
+            assertThat(output).containsOnlyOnce("add ha to management.endpoints.web.exposure.include");
+            await().untilAsserted(() -> assertThat(output.toString().lines())
+                    .as("the first connection has no duration")
+                    .anyMatch(line -> line.endsWith("Connected to ZooKeeper at " + zooKeeper.getConnectString())));
         }
     }
 

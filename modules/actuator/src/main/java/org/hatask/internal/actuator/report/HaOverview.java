@@ -55,6 +55,6 @@ public record HaOverview(
                                 member.state(),
                                 new HealthOverview(member.health().status())))
                         .toList(),
-                "For the full report, add ha to management.endpoints.web.exposure.include or set ha.console.enabled=true");
+                "For the full report, set management.endpoints.web.exposure.include=health,ha");
     }
 }

@@ -265,11 +265,13 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
         if (closed) {
             return false;
         }
+        // The time before the first connection is the startup of the application, and not an outage.
+        Duration outage = Duration.between(connectionStatus.since(), loop.now());
         log.info(
-                "[{}] Connected to the database at {} after {}",
+                "[{}] Connected to the database at {}{}",
                 settings.cluster(),
                 settings.address(),
-                Durations.format(Duration.between(connectionStatus.since(), loop.now())));
+                connectionStatus.state() == Connectivity.CONNECTING ? "" : " after " + Durations.format(outage));
         retryDelay = MIN_RETRY_DELAY;
         pollDelay = MIN_POLL_DELAY;
         problems.clear(PROBLEM_KEY);
