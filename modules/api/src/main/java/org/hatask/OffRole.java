@@ -9,8 +9,9 @@ public enum OffRole {
     /** The call is dispatched to a node that has the role. */
     FORWARD,
     /**
-     * The call does nothing and returns {@code null}, zero, {@code false} or a future completed with {@code null}. A direct call on a
-     * node that has the role runs on that node and is never forwarded.
+     * The call does nothing. The method must return {@code void}, Kotlin's {@code Unit}, an asynchronous form of them such as {@code
+     * Mono<Void>}, or an {@code Optional}, which is then empty. Any other result stops the start. A direct call on a node that has the
+     * role runs on that node and is never forwarded.
      */
     SKIP,
     /**

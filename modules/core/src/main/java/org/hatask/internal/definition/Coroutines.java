@@ -59,7 +59,7 @@ public final class Coroutines {
         return (ThreadLocal<@Nullable Object>) Objects.requireNonNull(ReflectionUtils.getField(field, null));
     }
 
-    static boolean returnsNullable(Method method) {
+    private static boolean returnsNullable(Method method) {
         KFunction<?> function = ReflectJvmMapping.getKotlinFunction(method);
         return function == null || function.getReturnType().isMarkedNullable();
     }

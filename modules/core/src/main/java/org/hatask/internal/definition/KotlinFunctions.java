@@ -8,21 +8,16 @@ import java.lang.reflect.WildcardType;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import kotlin.reflect.KFunction;
 import kotlin.reflect.jvm.ReflectJvmMapping;
-import org.hatask.OffRole;
-import org.hatask.internal.cluster.DefaultReturnValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.KotlinDetector;
-import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
-import reactor.core.publisher.Mono;
 
 /**
  * Recovers the declaration of a Kotlin function from its compiled method, and rejects functions that cannot be tasks.
@@ -89,7 +84,7 @@ public final class KotlinFunctions {
         if (type instanceof WildcardType wildcard) {
             type = wildcard.getLowerBounds().length > 0 ? wildcard.getLowerBounds()[0] : Object.class;
         }
-        return type.getTypeName().equals("kotlin.Unit") ? void.class : type;
+        return isUnit(type) ? void.class : type;
     }
 
     /**
@@ -142,7 +137,7 @@ public final class KotlinFunctions {
      * @param where names the method and its bean in messages
      * @throws InvalidTaskException if the function cannot be a task
      */
-    static void check(String where, Class<?> beanClass, Method method, OffRole offRole) {
+    static void check(String where, Class<?> beanClass, Method method) {
         if (!KotlinDetector.isKotlinType(method.getDeclaringClass())) {
             return;
         }
@@ -182,11 +177,6 @@ public final class KotlinFunctions {
             requireLibrary(where, "kotlinx.coroutines.reactor.MonoKt", "kotlinx:kotlinx-coroutines-reactor");
             requireLibrary(where, "kotlin.reflect.full.KClasses", "kotlin:kotlin-reflect");
         }
-        if (offRole == OffRole.SKIP && skipsWithForbiddenNull(method, result)) {
-            throw new InvalidTaskException(
-                    where + " has offRole = SKIP, so a skipped call returns null, but its result type is not nullable.",
-                    "Make the result type nullable, return Unit, or use offRole = REJECT.");
-        }
     }
 
     /** Spring finds the target of a bridge method by its name, which fails if only the target's name has a hash. */
@@ -212,17 +202,8 @@ public final class KotlinFunctions {
         }
     }
 
-    private static boolean skipsWithForbiddenNull(Method method, Class<?> result) {
-        if (result == void.class) {
-            return false;
-        }
-        if (isSuspending(method)) {
-            return !Coroutines.returnsNullable(method);
-        }
-        return result != CompletableFuture.class
-                && result != Mono.class
-                && DefaultReturnValue.of(result) == null
-                && KotlinDetector.isKotlinReflectPresent()
-                && !new MethodParameter(method, -1).isOptional();
+    /** Returns whether the type is Kotlin's {@code Unit}. */
+    public static boolean isUnit(Type type) {
+        return type.getTypeName().equals("kotlin.Unit");
     }
 }

@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -248,7 +249,7 @@ public final class TaskDefinitionFactory {
         }
 
         TaskDefinition definition() {
-            KotlinFunctions.check(where, beanClass, method, or(override.offRole(), annotation.offRole()));
+            KotlinFunctions.check(where, beanClass, method);
             checkInterceptable();
             checkReactive();
             if (!OneLine.isClean(name)) {
@@ -269,6 +270,9 @@ public final class TaskDefinitionFactory {
                     || CompletableFuture.class == method.getReturnType()
                     || Mono.class == method.getReturnType();
             Type result = resultType(async);
+            if (offRole == OffRole.SKIP) {
+                checkSkippable(result);
+            }
             if (delivery == Delivery.DURABLE) {
                 parameters.forEach(type -> refuseCredentials("parameter", type));
                 refuseCredentials("result", result);
@@ -319,6 +323,16 @@ public final class TaskDefinitionFactory {
                     signature(parameters, result));
             flow.check(definition);
             return definition;
+        }
+
+        private void checkSkippable(Type result) {
+            boolean hasNoResult = result == void.class || result == Void.class || KotlinFunctions.isUnit(result);
+            if (!hasNoResult && method.getReturnType() != Optional.class) {
+                throw invalid(
+                        "has offRole = SKIP, but a skipped call has no " + result.getTypeName() + " to return.",
+                        "Return void, a CompletableFuture<Void> or a Mono<Void>, or use offRole = REJECT. A synchronous"
+                                + " method can also return an Optional, which is empty for a skipped call.");
+            }
         }
 
         private int slots(Delivery delivery) {

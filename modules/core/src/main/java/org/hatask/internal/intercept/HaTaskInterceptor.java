@@ -16,13 +16,13 @@ import org.hatask.Role;
 import org.hatask.TaskRejectedException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.RoleRule;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.Coroutines;
+import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.execute.AdviceChain;
@@ -182,7 +182,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         if (lacking != null) {
             services.checks().forEach(check -> check.afterCall(task, false, null));
             if (task.offRole() == OffRole.SKIP) {
-                return defaultResult(task);
+                return resultOfSkippedCall(task);
             }
             throw new TaskRejectedException(
                     "Task " + task + " was not executed: it requires " + lacking
@@ -277,9 +277,13 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                 && view.self().acceptsTasks();
     }
 
-    private static @Nullable Object defaultResult(TaskDefinition task) {
-        return task.async()
-                ? CompletableFuture.completedFuture(null)
-                : DefaultReturnValue.of(task.method().getReturnType());
+    private static @Nullable Object resultOfSkippedCall(TaskDefinition task) throws ReflectiveOperationException {
+        if (task.method().getReturnType() == Optional.class) {
+            return Optional.empty();
+        }
+        Object nothing = task.resultType() instanceof Class<?> type && KotlinFunctions.isUnit(type)
+                ? type.getField("INSTANCE").get(null)
+                : null;
+        return task.async() ? CompletableFuture.completedFuture(nothing) : nothing;
     }
 }

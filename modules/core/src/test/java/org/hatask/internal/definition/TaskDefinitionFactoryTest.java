@@ -840,6 +840,25 @@ class TaskDefinitionFactoryTest {
                 .withMessageContaining("cannot share the order");
     }
 
+    @Test
+    void aSkippedCallCannotInventAResult() {
+        class Counting {
+            @HaTask(role = Role.MASTER, offRole = OffRole.SKIP)
+            public int run() {
+                return 1;
+            }
+        }
+        class Later {
+            @HaTask(role = Role.MASTER, offRole = OffRole.SKIP)
+            public CompletableFuture<String> run() {
+                return new CompletableFuture<>();
+            }
+        }
+
+        assertRefused(Counting.class, "has no int to return", "Optional");
+        assertRefused(Later.class, "has no java.lang.String to return", "REJECT");
+    }
+
     private static void assertRefused(Class<?> type, String problem, String cure) {
         assertRefused(FACTORY, type, problem, cure);
     }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -144,8 +145,8 @@ class ClusterTest {
         }
 
         @HaTask(role = Role.MASTER, offRole = OffRole.SKIP)
-        public int skip() {
-            return 7;
+        public Optional<Integer> skip() {
+            return Optional.of(7);
         }
 
         @HaTask(role = Role.MASTER, offRole = OffRole.REJECT)
@@ -306,9 +307,9 @@ class ClusterTest {
     void offRoleSkipsOrRejectsOnNodesWithoutTheRole() {
         String worker = nodes.workers().get(0).id();
 
-        assertThat(desk(nodes.master().id()).skip()).isEqualTo(7);
+        assertThat(desk(nodes.master().id()).skip()).contains(7);
         assertThat(desk(nodes.master().id()).reject()).isEqualTo(7);
-        assertThat(desk(worker).skip()).isZero();
+        assertThat(desk(worker).skip()).isEmpty();
         assertThatExceptionOfType(TaskRejectedException.class)
                 .isThrownBy(() -> desk(worker).reject());
     }

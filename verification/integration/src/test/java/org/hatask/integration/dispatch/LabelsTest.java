@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -102,8 +103,8 @@ class LabelsTest {
         }
 
         @HaTask(name = "local", requires = "gpu", offRole = OffRole.SKIP)
-        public String local() {
-            return lazy.node();
+        public Optional<String> local() {
+            return Optional.of(lazy.node());
         }
 
         @HaTask(name = "strict", requires = "gpu", offRole = OffRole.REJECT)
@@ -171,8 +172,8 @@ class LabelsTest {
         assertThat(work.train())
                 .as("the only node with the labels of both tasks")
                 .isEqualTo("gpu2");
-        assertThat(work.local()).isNull();
-        assertThat(gpu1.bean(Work.class).local()).isEqualTo("gpu1");
+        assertThat(work.local()).isEmpty();
+        assertThat(gpu1.bean(Work.class).local()).contains("gpu1");
         assertThatThrownBy(work::strict)
                 .isInstanceOf(TaskRejectedException.class)
                 .hasMessageContaining("the label gpu");

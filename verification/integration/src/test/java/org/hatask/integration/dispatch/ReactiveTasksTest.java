@@ -88,8 +88,9 @@ class ReactiveTasksTest {
         }
 
         @HaTask(role = Role.MASTER, offRole = OffRole.SKIP)
-        public Mono<String> onlyOnTheMaster() {
-            return Mono.fromSupplier(() -> cluster.self().id());
+        public Mono<Void> onlyOnTheMaster() {
+            return Mono.error(
+                    new IllegalStateException("ran on " + cluster.self().id()));
         }
 
         @HaTask(role = Role.MASTER, offRole = OffRole.REJECT)
@@ -179,7 +180,9 @@ class ReactiveTasksTest {
 
     @Test
     void anOffRoleCallIsSkippedOrRejectedOnSubscription() {
-        assertThat(master().onlyOnTheMaster().block()).isEqualTo(nodes.master().id());
+        assertThatExceptionOfType(IllegalStateException.class)
+                .isThrownBy(master().onlyOnTheMaster()::block)
+                .withMessage("ran on " + nodes.master().id());
         assertThat(worker().onlyOnTheMaster().hasElement().block()).isFalse();
         Mono<String> rejected = worker().notElsewhere();
         assertThatExceptionOfType(TaskRejectedException.class).isThrownBy(rejected::block);

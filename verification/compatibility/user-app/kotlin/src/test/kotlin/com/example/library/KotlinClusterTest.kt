@@ -201,8 +201,8 @@ class KotlinClusterTest {
     }
 
     @Test
-    fun `a skipped suspend function returns null`() = withDesk { node ->
-        same(onMaster(), if (node == "n2") Isbn("master") else null)
+    fun `a skipped suspend function does nothing`() = withDesk { node ->
+        same(runCatching { onMaster() }.exceptionOrNull()?.message, if (node == "n2") "ran" else null)
     }
 
     @Test
@@ -287,11 +287,11 @@ class KotlinClusterTest {
         @HaTask override suspend fun handle(value: Isbn) = value
     }
 
-    open class SkipsNonNull {
+    open class SkipsResult {
         @HaTask(role = Role.MASTER, offRole = OffRole.SKIP) open fun run(): String = ""
     }
 
-    open class SkipsNonNullSuspending {
+    open class SkipsResultSuspending {
         @HaTask(role = Role.MASTER, offRole = OffRole.SKIP) open suspend fun run(): Int = 1
     }
 
@@ -304,8 +304,8 @@ class KotlinClusterTest {
             ReturnsDeferred::class to "Declare a suspend function",
             TakesFunction::class to "is a function",
             GenericWithValueClass::class to "implements a generic function",
-            SkipsNonNull::class to "Make the result type nullable",
-            SkipsNonNullSuspending::class to "Make the result type nullable",
+            SkipsResult::class to "a skipped call has no",
+            SkipsResultSuspending::class to "a skipped call has no",
         ).forEach { (type, text) ->
             val error = assertThrows<Exception> { cluster.node("n1").context().autowireCapableBeanFactory.createBean(type.java) }
             val cause = NestedExceptionUtils.getMostSpecificCause(error) as HaException

@@ -157,7 +157,7 @@ class Desk(val printer: Printer) {
     }
 
     @HaTask(role = MASTER, offRole = OffRole.SKIP)
-    suspend fun onMaster(): Isbn? = Isbn("master")
+    suspend fun onMaster(): Unit = throw IllegalStateException("ran")
 
     @Transactional("reactiveTransactions")
     suspend fun lend(succeeds: Boolean): Boolean {
