@@ -5,20 +5,25 @@ import java.lang.reflect.Method;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.hatask.OffRole;
+import org.hatask.Role;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.asm.Type;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
-/** Warns at startup about code that is valid, but rarely does what its author expects. */
+/** Warns at startup about code that is valid, but rarely does what its author expects. Used by one thread. */
 public final class TaskWarnings {
 
     private static final Logger log = LoggerFactory.getLogger(TaskWarnings.class);
@@ -26,15 +31,68 @@ public final class TaskWarnings {
     /** Ends the search in a type that contains itself, such as {@code JsonNode}. */
     private static final int MAX_NESTING = 4;
 
-    private TaskWarnings() {}
+    private static final String SCHEDULER_LOCK = "net.javacrumbs.shedlock.spring.annotation.SchedulerLock";
+
+    private final Set<Method> taskMethods = new HashSet<>();
+
+    /** The tasks that every node forwards to a master, by the owner and the signature of each possible call. */
+    private final Map<String, TaskDefinition> masterTasks = new HashMap<>();
 
     /** Logs the warnings for the tasks of one bean. */
-    public static void check(Class<?> beanClass, Collection<TaskDefinition> tasks) {
+    public void check(Class<?> beanClass, Collection<TaskDefinition> tasks) {
         tasks.stream().filter(TaskDefinition::isDurable).forEach(TaskWarnings::warnOfEntities);
+        tasks.forEach(task -> taskMethods.add(task.method()));
         try {
+            collectMasterTasks(ClassUtils.getUserClass(beanClass), tasks);
             warnOfCallsOnThis(ClassUtils.getUserClass(beanClass), tasks);
         } catch (IOException | RuntimeException | LinkageError e) {
             log.debug("Cannot read {}, so calls of its tasks on 'this' are not reported", beanClass, e);
+        }
+    }
+
+    private void collectMasterTasks(Class<?> beanClass, Collection<TaskDefinition> tasks) {
+        bySignature(beanClass, tasks).forEach((signature, task) -> {
+            if (task.role() == Role.MASTER && task.offRole() == OffRole.FORWARD) {
+                hierarchy(beanClass)
+                        .forEach(type -> masterTasks.put(Type.getInternalName(type) + "." + signature, task));
+            }
+        });
+    }
+
+    /** Logs the warnings for the schedules of a bean that runs on every node. Call {@link #check} for all tasks first. */
+    public void checkSchedules(Class<?> beanClass) {
+        if (masterTasks.isEmpty()) {
+            return;
+        }
+        try {
+            for (Method method : ReflectionUtils.getUniqueDeclaredMethods(
+                    ClassUtils.getUserClass(beanClass), ReflectionUtils.USER_DECLARED_METHODS)) {
+                if (isPlainSchedule(method)) {
+                    warnOfMasterCalls(method);
+                }
+            }
+        } catch (IOException | RuntimeException | LinkageError e) {
+            log.debug("Cannot read {}, so its scheduled calls of tasks are not reported", beanClass, e);
+        }
+    }
+
+    private boolean isPlainSchedule(Method method) {
+        MergedAnnotations annotations = MergedAnnotations.from(method);
+        return annotations.isPresent(Scheduled.class)
+                && !annotations.isPresent(SCHEDULER_LOCK)
+                && !taskMethods.contains(method);
+    }
+
+    private void warnOfMasterCalls(Method schedule) throws IOException {
+        for (MethodCalls.Call call : MethodCalls.in(schedule.getDeclaringClass())) {
+            TaskDefinition task = masterTasks.get(call.owner() + "." + call.signature());
+            if (task != null && !call.onThis() && call.caller().equals(schedule.getName())) {
+                log.warn(
+                        "{}() has @Scheduled without @HaTask, and calls the MASTER task {}. Every node runs this schedule,"
+                                + " so the master runs the task once for each node. Add @HaTask to the scheduled method.",
+                        ClassUtils.getQualifiedMethodName(schedule),
+                        task);
+            }
         }
     }
 
@@ -63,6 +121,25 @@ public final class TaskWarnings {
     }
 
     private static void warnOfCallsOnThis(Class<?> beanClass, Collection<TaskDefinition> tasks) throws IOException {
+        Map<String, TaskDefinition> bySignature = bySignature(beanClass, tasks);
+        for (Class<?> type : hierarchy(beanClass)) {
+            for (MethodCalls.Call call : MethodCalls.in(type)) {
+                TaskDefinition task = bySignature.get(call.signature());
+                if (task != null && call.onThis()) {
+                    log.warn(
+                            "{}.{}() calls {}() on 'this', which bypasses @HaTask. Task {} then runs as an ordinary method on"
+                                    + " the caller's node and thread, and is neither stored nor retried. Move the task to"
+                                    + " another bean, or inject the bean into itself with @Lazy and call the task on that field.",
+                            type.getName(),
+                            call.caller(),
+                            task.method().getName(),
+                            task);
+                }
+            }
+        }
+    }
+
+    private static Map<String, TaskDefinition> bySignature(Class<?> beanClass, Collection<TaskDefinition> tasks) {
         // A generic supertype calls a task by the signature of its bridge method.
         Map<String, TaskDefinition> bySignature = new HashMap<>();
         for (Method method : beanClass.getMethods()) {
@@ -71,25 +148,17 @@ public final class TaskWarnings {
                     .filter(task -> task.method().equals(target))
                     .forEach(task -> bySignature.put(method.getName() + Type.getMethodDescriptor(method), task));
         }
+        return bySignature;
+    }
+
+    /** Returns the class and its supertypes, without those of the JDK. */
+    private static Set<Class<?>> hierarchy(Class<?> beanClass) {
         Set<Class<?>> types = new LinkedHashSet<>(ClassUtils.getAllInterfacesForClassAsSet(beanClass));
         for (Class<?> type = beanClass; type != null; type = type.getSuperclass()) {
             types.add(type);
         }
         // For example, Consumer.andThen calls accept on 'this', which the application cannot change.
         types.removeIf(type -> type.getClassLoader() == null);
-        for (Class<?> type : types) {
-            for (CallsOnThis.Call call : CallsOnThis.in(type)) {
-                TaskDefinition task = bySignature.get(call.signature());
-                if (task != null) {
-                    log.warn(
-                            "{}() calls {}() on 'this', which bypasses @HaTask. Task {} then runs as an ordinary method on"
-                                    + " the caller's node and thread, and is neither stored nor retried. Move the task to"
-                                    + " another bean, or inject the bean into itself with @Lazy and call the task on that field.",
-                            call.caller(),
-                            task.method().getName(),
-                            task);
-                }
-            }
-        }
+        return types;
     }
 }

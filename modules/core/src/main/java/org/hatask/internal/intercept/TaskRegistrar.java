@@ -4,10 +4,12 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.hatask.MasterOnly;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.InvalidTaskException;
 import org.hatask.internal.definition.LimitSettings;
@@ -86,17 +88,25 @@ public final class TaskRegistrar {
     /** Collects the tasks. Called once, after the singletons are created. */
     public void collect() {
         Map<String, TaskDefinition> byName = new LinkedHashMap<>();
+        TaskWarnings warnings = new TaskWarnings();
+        Set<Class<?>> onEveryNode = new LinkedHashSet<>();
         for (String beanName : beans.getBeanNamesForType(Object.class, true, false)) {
             // The tasks of a scoped bean are registered under the name of its proxy.
             Class<?> type = ScopedProxyUtils.isScopedTarget(beanName) ? null : typeOf(beanName);
+            if (type != null && beans.findAnnotationOnBean(definitionName(beanName), MasterOnly.class, false) == null) {
+                onEveryNode.add(type);
+            }
             if (type != null && processor.hasTasks(type)) {
                 requireSharedScope(beanName, type);
                 Collection<TaskDefinition> tasks =
                         processor.definitions(beanName, type).values();
                 checkProxied(beanName, tasks);
-                TaskWarnings.check(type, tasks);
+                warnings.check(type, tasks);
                 tasks.forEach(task -> add(byName, task));
             }
+        }
+        if (isSchedulingOn()) {
+            onEveryNode.forEach(warnings::checkSchedules);
         }
         for (String name : properties.checkTasks(byName.keySet())) {
             if (!byName.containsKey(name)) {
@@ -161,8 +171,7 @@ public final class TaskRegistrar {
      * state.
      */
     private void requireSharedScope(String beanName, Class<?> type) {
-        String target = ScopedProxyUtils.getTargetBeanName(beanName);
-        String definitionName = beans.containsBeanDefinition(target) ? target : beanName;
+        String definitionName = definitionName(beanName);
         String scope = beans.containsBeanDefinition(definitionName)
                 ? String.valueOf(beans.getMergedBeanDefinition(definitionName).getScope())
                 : BeanDefinition.SCOPE_SINGLETON;
@@ -175,6 +184,12 @@ public final class TaskRegistrar {
                             + "executes the task.",
                     "Move the methods with @HaTask to a singleton or a @RefreshScope bean, and pass the required state as arguments.");
         }
+    }
+
+    /** Returns the name of the target if the bean is a scoped proxy. */
+    private String definitionName(String beanName) {
+        String target = ScopedProxyUtils.getTargetBeanName(beanName);
+        return beans.containsBeanDefinition(target) ? target : beanName;
     }
 
     private @Nullable Class<?> typeOf(String beanName) {

@@ -81,7 +81,7 @@ class TaskWarningsTest {
 
     @Test
     void eachMethodThatCallsATaskOnThisIsReportedOnce(CapturedOutput output) {
-        TaskWarnings.check(Desk.class, List.of(Tasks.of(Desk.class, "accept")));
+        new TaskWarnings().check(Desk.class, List.of(Tasks.of(Desk.class, "accept")));
 
         Pattern warning = Pattern.compile("(\\w+)\\(\\) calls accept\\(\\) on 'this'.*Task close.*@Lazy");
         assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))
@@ -92,6 +92,6 @@ class TaskWarningsTest {
     @ParameterizedTest
     @ValueSource(classes = {BigDecimal.class, ConcurrentHashMap.class, Pattern.class, String.class})
     void theStackOfComplexMethodsIsFollowedToTheEnd(Class<?> type) throws Exception {
-        assertThat(CallsOnThis.in(type)).isNotEmpty();
+        assertThat(MethodCalls.in(type)).anyMatch(MethodCalls.Call::onThis);
     }
 }

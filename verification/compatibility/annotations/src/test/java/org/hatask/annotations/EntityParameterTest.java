@@ -47,8 +47,10 @@ class EntityParameterTest {
         TaskDefinitionFactory factory = new TaskDefinitionFactory(
                 text -> text, defaults, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of());
 
-        TaskWarnings.check(
-                Shipping.class, factory.definitions("shipping", Shipping.class).values());
+        new TaskWarnings()
+                .check(
+                        Shipping.class,
+                        factory.definitions("shipping", Shipping.class).values());
 
         assertThat(output)
                 .contains("'one'", "'array'", "'nested'", "Pass the id")

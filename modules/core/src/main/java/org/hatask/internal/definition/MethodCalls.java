@@ -6,7 +6,6 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -19,26 +18,29 @@ import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
 /**
- * Finds the calls on {@code this} in the bytecode of a class. Only a warning may depend on the result.
+ * Finds the calls of instance methods in the bytecode of a class. Only a warning may depend on the result.
  *
  * <p>A call on {@code this} and a call on an injected proxy are the same instruction. To distinguish them, an instance follows the
  * operand stack of one method, and marks the slots that hold {@code this}.
  */
-final class CallsOnThis extends MethodVisitor implements Opcodes {
+final class MethodCalls extends MethodVisitor implements Opcodes {
 
     /**
-     * @param caller the class and the name of the calling method
+     * @param caller the name of the calling method
+     * @param owner the declared type of the called object, in the notation of class files
      * @param signature the name and the descriptor of the called method
      */
-    record Call(String caller, String signature) {}
+    record Call(String caller, String owner, String signature, boolean onThis) {}
 
-    private final Consumer<String> onCall;
+    private final String caller;
+    private final Set<Call> calls;
     private final BitSet slotsWithThis = new BitSet();
     private int depth;
 
-    private CallsOnThis(Consumer<String> onCall) {
+    private MethodCalls(String caller, Set<Call> calls) {
         super(SpringAsmInfo.ASM_VERSION);
-        this.onCall = onCall;
+        this.caller = caller;
+        this.calls = calls;
     }
 
     /** Returns the calls and method references in the methods and lambdas of the class, except for those on {@code super}. */
@@ -49,10 +51,8 @@ final class CallsOnThis extends MethodVisitor implements Opcodes {
             public @Nullable MethodVisitor visitMethod(
                     int access, String name, String descriptor, String generics, String[] exceptions) {
                 // The compiler turns a lambda in the method m into a method such as lambda$m$0.
-                String caller = type.getName() + "." + name.replaceFirst("^lambda\\$(\\w+)\\$.*", "$1");
-                return (access & (ACC_STATIC | ACC_BRIDGE)) != 0
-                        ? null
-                        : new CallsOnThis(signature -> calls.add(new Call(caller, signature)));
+                String caller = name.replaceFirst("^lambda\\$(\\w+)\\$.*", "$1");
+                return (access & (ACC_STATIC | ACC_BRIDGE)) != 0 ? null : new MethodCalls(caller, calls);
             }
         };
         try (InputStream file = type.getResourceAsStream(ClassUtils.getClassFileName(type))) {
@@ -86,15 +86,16 @@ final class CallsOnThis extends MethodVisitor implements Opcodes {
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
         boolean onThis = invoke(descriptor, opcode == INVOKESTATIC ? 0 : 1);
-        if (onThis && (opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE)) {
-            onCall.accept(name + descriptor);
+        if (opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE) {
+            calls.add(new Call(caller, owner, name + descriptor, onThis));
         }
     }
 
     @Override
     public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
-        if (invoke(descriptor, 0) && arguments.length > 1 && arguments[1] instanceof Handle method) {
-            onCall.accept(method.getName() + method.getDesc());
+        boolean onThis = invoke(descriptor, 0);
+        if (arguments.length > 1 && arguments[1] instanceof Handle method) {
+            calls.add(new Call(caller, method.getOwner(), method.getName() + method.getDesc(), onThis));
         }
     }
 
