@@ -8,6 +8,8 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
@@ -142,6 +144,17 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Returns the thread that runs the method now, if any. */
     synchronized @Nullable Thread thread() {
         return thread;
+    }
+
+    /** Returns the stack of the method as the last sentence of a log message, or an empty string if no thread runs the method. */
+    String describeStack() {
+        Thread current = thread();
+        if (current == null) {
+            return "";
+        }
+        return Stream.of(current.getStackTrace())
+                .map(frame -> System.lineSeparator() + "\tat " + frame)
+                .collect(Collectors.joining("", ". The stack of its thread " + current.getName() + " is:", ""));
     }
 
     /** Records that the attempt runs on its caller's thread, whose state must be neither set nor cleared. */

@@ -39,6 +39,7 @@ import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -99,7 +100,7 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
-    private final StackSampler stacks = new StackSampler();
+    private final LogThrottle<String> stackThrottle = new LogThrottle<>(Duration.ofSeconds(10));
     private volatile boolean closed;
     private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
 
@@ -599,6 +600,12 @@ public final class TaskExecutor implements AutoCloseable {
         threads.pools().forEach(FairPool::resume);
     }
 
+    /** Reading a stack can pause all threads. In an overload, a pause for each timeout would delay heartbeats and leases. */
+    private String sampleStack(RunningAttempt attempt, long now) {
+        boolean isDue = attempt.thread() != null && stackThrottle.allows(attempt.task(), "stack", now);
+        return isDue ? attempt.describeStack() : "";
+    }
+
     private void stopIfOverdue(RunningAttempt runningAttempt, long now) {
         if (runningAttempt.isOverdue(now) && runningAttempt.stopReason() == null) {
             log.warn(
@@ -606,7 +613,7 @@ public final class TaskExecutor implements AutoCloseable {
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
                     runningAttempt.details(),
                     runningAttempt.details().task().timeoutText(),
-                    stacks.describe(runningAttempt, now));
+                    sampleStack(runningAttempt, now));
             runningAttempt.stop(RunningAttempt.StopCause.TIMED_OUT);
         }
     }
@@ -699,7 +706,7 @@ public final class TaskExecutor implements AutoCloseable {
                     runningAttempt.details(),
                     Durations.format(runningAttempt.runningFor()),
                     reason,
-                    isLate ? stacks.describe(runningAttempt, nanoTime.getAsLong()) : "");
+                    isLate ? sampleStack(runningAttempt, nanoTime.getAsLong()) : "");
         } else {
             log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
         }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.link.protocol.Handshake;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

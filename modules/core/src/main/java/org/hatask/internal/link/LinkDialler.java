@@ -20,6 +20,7 @@ import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.Handshake.PeerId;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.LogThrottle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

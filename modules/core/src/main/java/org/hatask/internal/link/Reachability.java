@@ -13,6 +13,7 @@ import org.hatask.internal.cluster.LinkReports;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.link.LinkProblem.Certainty;
+import org.hatask.internal.text.LogThrottle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

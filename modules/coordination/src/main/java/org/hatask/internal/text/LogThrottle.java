@@ -1,11 +1,11 @@
-package org.hatask.internal.link;
+package org.hatask.internal.text;
 
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Limits how often the same message is logged for a key, over a bounded number of keys. Thread-safe. */
-final class LogThrottle<K> {
+public final class LogThrottle<K> {
 
     private static final int MAX_KEYS = 256;
 
@@ -16,12 +16,12 @@ final class LogThrottle<K> {
     /** The last logged message of each key, oldest first. */
     private final Map<K, Logged> lastMessages = new LinkedHashMap<>();
 
-    LogThrottle(Duration interval) {
+    public LogThrottle(Duration interval) {
         this.intervalNanos = interval.toNanos();
     }
 
     /** Returns whether to log the message, which then counts as logged. A message that differs from the last one always passes. */
-    synchronized boolean allows(K key, String message, long nowNanos) {
+    public synchronized boolean allows(K key, String message, long nowNanos) {
         if (isRecent(key, message, nowNanos)) {
             return false;
         }
@@ -30,13 +30,13 @@ final class LogThrottle<K> {
     }
 
     /** Returns whether the message is the last one of the key, and was recorded within the interval. */
-    synchronized boolean isRecent(K key, String message, long nowNanos) {
+    public synchronized boolean isRecent(K key, String message, long nowNanos) {
         Logged last = lastMessages.get(key);
         return last != null && last.message().equals(message) && nowNanos - last.nanos() < intervalNanos;
     }
 
     /** Records the message, and restarts the interval of the key. */
-    synchronized void record(K key, String message, long nowNanos) {
+    public synchronized void record(K key, String message, long nowNanos) {
         lastMessages.remove(key);
         lastMessages.put(key, new Logged(message, nowNanos));
         if (lastMessages.size() > MAX_KEYS) {
@@ -44,7 +44,7 @@ final class LogThrottle<K> {
         }
     }
 
-    synchronized void reset(K key) {
+    public synchronized void reset(K key) {
         lastMessages.remove(key);
     }
 }
