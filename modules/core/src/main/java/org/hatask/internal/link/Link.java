@@ -581,7 +581,7 @@ final class Link {
     /** Closes the link if no data has arrived within the heartbeat timeout. */
     void closeIfTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout();
-        if (now - lastReceivedNanos > limit.toNanos() && markClosed(/* timedOut= */ dialled)) {
+        if (isSilent(now, limit) && markClosed(/* timedOut= */ dialled)) {
             log.info(
                     "No heartbeat from node {} for {}; closing the link. A new link is opened when the node responds again",
                     peer.nodeId(),
@@ -596,9 +596,14 @@ final class Link {
      */
     void closeIfAlsoTimedOut(long now) {
         Duration limit = settings.heartbeatTimeout().minus(settings.heartbeatInterval());
-        if (now - lastReceivedNanos > limit.toNanos()) {
+        if (isSilent(now, limit)) {
             close("no heartbeat from " + peer.nodeId());
         }
+    }
+
+    /** Unread data counts as received, because a reading thread that is busy with sending says nothing about the peer. */
+    private boolean isSilent(long now, Duration limit) {
+        return !wire.hasUnreadData() && now - lastReceivedNanos > limit.toNanos();
     }
 
     /** Returns whether no call is in progress, and no call was made in either direction during the given time. */

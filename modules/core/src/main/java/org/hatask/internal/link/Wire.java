@@ -19,6 +19,11 @@ public interface Wire {
     /** Returns the thread that reads the connection. Work on this thread must not block. */
     Executor thread();
 
+    /** Returns whether data waits in the socket, because the thread of the wire has not yet had time to read it. */
+    default boolean hasUnreadData() {
+        return false;
+    }
+
     /** Closes the connection asynchronously. Has no effect if the connection is already closed. */
     void close();
 }

@@ -10,6 +10,7 @@ import static org.mockito.Mockito.doAnswer;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -108,6 +109,30 @@ class TcpLinkTest {
                 .submit(any(), any(), any(), any());
 
         assertThat(call(caller(new TestTasks()), b.node(), "x")).asString().contains("the task's thread");
+    }
+
+    /** On a busy node, the thread may need seconds to encrypt a burst of large calls. */
+    @Test
+    void aLinkStaysOpenWhileItsThreadIsTooBusyToReadHeartbeats() {
+        Duration heartbeat = Duration.ofMillis(250);
+        LinkSettings settings = TestNode.withLongConnectTimeout(heartbeat, 6);
+        TestNode b = keep(TestNode.start("b", TestNode.withLongConnectTimeout(heartbeat, 120)));
+        LinkTransport a = caller(new TestTasks(), settings);
+        CompletableFuture<Outcome> response = new CompletableFuture<>();
+        doAnswer(submit -> response.thenAccept(submit.<Consumer<Outcome>>getArgument(3)))
+                .when(b.tasks.executor)
+                .submit(any(), any(), any(), any());
+
+        CompletableFuture<Void> busy = start(a, b.node(), "x").thenRun(() -> {
+            assertThat(Thread.currentThread().getName()).startsWith("ha-link-io");
+            Instant established = a.links().get(0).since();
+            await().during(settings.heartbeatTimeout().plusSeconds(1))
+                    .untilAsserted(() ->
+                            assertThat(a.links()).extracting(LinkInfo::since).contains(established));
+        });
+        response.complete(new Outcome.Succeeded("x"));
+
+        assertThat(busy).succeedsWithin(TestNode.LONG);
     }
 
     /** Reads the socket options, because timing cannot detect Nagle's algorithm on a busy machine. */

@@ -87,6 +87,15 @@ public final class TcpWire extends ByteToMessageDecoder implements Wire {
     }
 
     @Override
+    public boolean hasUnreadData() {
+        try {
+            return socket.socket().getInputStream().available() > 0;
+        } catch (IOException closed) {
+            return false;
+        }
+    }
+
+    @Override
     public void close() {
         if (channel.eventLoop().isShuttingDown()) {
             // A loop that has died closes nothing.
