@@ -155,7 +155,7 @@ final class NodeCheck implements Check {
                             null,
                             "Too many nodes are sick to exclude them, so all nodes receive tasks",
                             null,
-                            "Check for a common cause, such as a database, the network or a release")
+                            "Check for a common cause, such as a database, the network or a release. If a task normally takes this long, set its slowAfter")
                     .causedBy(Cause.MANY_NODES));
         }
     }
