@@ -3,6 +3,7 @@ package org.hatask.internal.autoconfigure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.hatask.internal.autoconfigure.HaProperties.CoordinationProperties.CoordinationType;
 import org.hatask.internal.link.protocol.ClusterKeys;
 
 /**
@@ -17,18 +18,21 @@ final class ClusterKeyLookup {
     private ClusterKeyLookup() {}
 
     /**
-     * Returns the keys of this node, or {@link ClusterKeys#NONE} if the node has no key and needs none. With a database,
-     * only links need a key. With ZooKeeper, the key also admits nodes to the development server.
+     * Returns the keys of this node, or {@link ClusterKeys#NONE} if the node has no key and needs none. Links and the
+     * development server need a key. With a database, a node that accepts no links may also start without one.
      *
      * @param listens whether the application has a web server that listens on a port
      * @throws MissingSecretException if a required secret is missing
      */
     static ClusterKeys find(HaProperties properties, CoordinationEndpoint endpoint, boolean listens) {
-        if (properties.coordination().type() != HaProperties.CoordinationProperties.CoordinationType.JDBC) {
-            return find(properties.security(), endpoint);
-        }
-        if (!properties.link().enabled()) {
+        boolean usesDatabase = properties.coordination().type() == CoordinationType.JDBC;
+        if (!properties.link().enabled()
+                && (usesDatabase || properties.zookeeper().isExternal())) {
+            requireSecrets(endpoint, false);
             return ClusterKeys.NONE;
+        }
+        if (!usesDatabase) {
+            return find(properties.security(), endpoint);
         }
         try {
             return find(properties.security(), endpoint);
@@ -48,12 +52,16 @@ final class ClusterKeyLookup {
      */
     static ClusterKeys find(HaProperties.SecurityProperties security, CoordinationEndpoint endpoint) {
         byte[] configured = security.keyBytes();
-        if (!endpoint.isOnThisMachine() && (configured == null || endpoint.isUnauthenticated())) {
-            throw MissingSecretException.of(endpoint, configured == null);
-        }
+        requireSecrets(endpoint, configured == null);
         byte[] key = configured != null ? configured : readLocalKey(endpoint);
         return new ClusterKeys(Stream.concat(Stream.of(key), security.acceptedKeyBytes().stream())
                 .toList());
+    }
+
+    private static void requireSecrets(CoordinationEndpoint endpoint, boolean lacksKey) {
+        if (!endpoint.isOnThisMachine() && (lacksKey || endpoint.isUnauthenticated())) {
+            throw MissingSecretException.of(endpoint, lacksKey);
+        }
     }
 
     static byte[] readLocalKey(CoordinationEndpoint endpoint) {

@@ -12,9 +12,9 @@ import org.springframework.boot.context.properties.source.MapConfigurationProper
 /** Tests which nodes on several machines may start without {@code ha.security.key}. */
 class KeyWithoutLinksTest {
 
-    private static ClusterKeys find(String coordination, boolean linksEnabled, boolean listens) {
+    private static ClusterKeys find(boolean linksEnabled, boolean listens) {
         HaProperties properties = new Binder(new MapConfigurationPropertySource(
-                        Map.of("ha.coordination.type", coordination, "ha.link.enabled", linksEnabled)))
+                        Map.of("ha.coordination.type", "jdbc", "ha.link.enabled", linksEnabled)))
                 .bindOrCreate("ha", HaProperties.class);
         return ClusterKeyLookup.find(
                 properties,
@@ -25,9 +25,9 @@ class KeyWithoutLinksTest {
 
     @Test
     void withADatabaseOnlyANodeThatAcceptsLinksNeedsAKey() {
-        assertThat(find("jdbc", false, true)).isSameAs(ClusterKeys.NONE);
-        assertThat(find("jdbc", true, false)).isSameAs(ClusterKeys.NONE);
-        assertThatThrownBy(() -> find("jdbc", true, true))
+        assertThat(find(false, true)).isSameAs(ClusterKeys.NONE);
+        assertThat(find(true, false)).isSameAs(ClusterKeys.NONE);
+        assertThatThrownBy(() -> find(true, true))
                 .isInstanceOfSatisfying(
                         MissingSecretException.class,
                         failure -> assertThat(failure.remedy())
@@ -35,7 +35,21 @@ class KeyWithoutLinksTest {
     }
 
     @Test
-    void withZooKeeperEveryNodeNeedsAKey() {
-        assertThatThrownBy(() -> find("zookeeper", false, false)).isInstanceOf(MissingSecretException.class);
+    void withAnExternalZooKeeperANodeWithoutLinksNeedsOnlyTheCredentials() {
+        assertThat(findWithoutLinks(Map.of("connect-string", "192.0.2.1:2181", "auth", "desk:secret")))
+                .isSameAs(ClusterKeys.NONE);
+        assertThatThrownBy(() -> findWithoutLinks(Map.of("connect-string", "192.0.2.1:2181")))
+                .isInstanceOfSatisfying(
+                        MissingSecretException.class,
+                        failure -> assertThat(failure.remedy())
+                                .contains("ha.zookeeper.auth")
+                                .doesNotContain("ha.security.key"));
+    }
+
+    private static ClusterKeys findWithoutLinks(Map<String, String> zookeeper) {
+        MapConfigurationPropertySource source = new MapConfigurationPropertySource(Map.of("ha.link.enabled", false));
+        zookeeper.forEach((name, value) -> source.put("ha.zookeeper." + name, value));
+        HaProperties properties = new Binder(source).bindOrCreate("ha", HaProperties.class);
+        return ClusterKeyLookup.find(properties, CoordinationServer.endpoint(properties), true);
     }
 }
