@@ -543,6 +543,7 @@ class HaAutoConfigurationTest {
     void invalidSettingsFailStartupWithThePropertyAndItsValidValues() {
         assertRefused("ha.node.weight=0", "ha.node.weight is '0' but must be from 1 to 100");
         assertRefused("ha.node.weight=101", "ha.node.weight is '101' but must be from 1 to 100");
+        assertRefused("ha.zookeeper.embedded.port=0", "ha.zookeeper.embedded.port is '0' but must be a port");
         assertRefused("ha.node.host=my_host", "ha.node.host is 'my_host' but must be a host name");
         assertRefused("ha.node.host=host:8080", "ha.node.host is 'host:8080' but must be a host name");
         assertRefused("ha.node.id=a/b", "ha.node.id is 'a/b'");

@@ -69,10 +69,6 @@ public final class DevelopmentServer implements AutoCloseable, Supervised {
      * @param login the credentials that clients must present
      */
     public DevelopmentServer(int port, Path dataDir, Duration tick, ServerLogin login) {
-        if (port < 1 || port > 65535) {
-            throw new IllegalArgumentException("ha.zookeeper.embedded.port is " + port
-                    + ". It must be between 1 and 65535, because the other nodes of this machine need a fixed port.");
-        }
         this.port = port;
         this.dataDir = dataDir;
         this.lockFile = dataDir.resolve("lock").toAbsolutePath().normalize();

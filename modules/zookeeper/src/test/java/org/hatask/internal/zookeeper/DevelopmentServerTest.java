@@ -1,7 +1,6 @@
 package org.hatask.internal.zookeeper;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import java.net.InetAddress;
@@ -91,13 +90,6 @@ class DevelopmentServerTest {
 
         assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(home.resolve("data"))))
                 .isEqualTo("rwx------");
-    }
-
-    @Test
-    void portZeroIsRefused() {
-        assertThatThrownBy(() -> new DevelopmentServer(0, directory, TestNode.TICK, LOGIN))
-                .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("between 1 and 65535");
     }
 
     private <T extends AutoCloseable> T open(T each) {
