@@ -89,7 +89,9 @@ public final class TcpWire extends ByteToMessageDecoder implements Wire {
     @Override
     public boolean hasUnreadData() {
         try {
-            return socket.socket().getInputStream().available() > 0;
+            // A loop that has died never reads the data.
+            return !channel.eventLoop().isShuttingDown()
+                    && socket.socket().getInputStream().available() > 0;
         } catch (IOException closed) {
             return false;
         }
