@@ -30,6 +30,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.SnoozeException;
 import org.hatask.StaleEpochException;
+import org.hatask.StoreUnavailableException;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskState;
@@ -39,6 +40,8 @@ import org.hatask.integration.EngineAlone;
 import org.hatask.integration.FlakyDatabase;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.durable.TaskReads;
 import org.hatask.spi.TaskMigration;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
@@ -286,6 +289,7 @@ class StepsTest {
     private final HaTasks tasks;
     private final Work work;
     private final TaskOperator operator;
+    private final TaskReads reads;
     private final FlakyDatabase database;
     private final JdbcTemplate jdbc;
     private final PlatformTransactionManager transactions;
@@ -294,6 +298,7 @@ class StepsTest {
         tasks = cluster.node("n1").bean(HaTasks.class);
         work = cluster.node("n1").bean(Work.class);
         operator = TaskOperator.at(cluster.node("n1"));
+        reads = cluster.node("n1").bean(TaskManager.class).reads();
         database = cluster.node("n1").bean(FlakyDatabase.class);
         jdbc = new JdbcTemplate(database);
         transactions = cluster.node("n1").bean(PlatformTransactionManager.class);
@@ -779,6 +784,32 @@ class StepsTest {
         run("excluding", refunding(inTransaction(inStatement)));
         run("observedAtMostOnce", refunding(inStatement));
         assertThat(EVENTS).containsExactly("refund 1", "refund 1", "advice saw an exception");
+    }
+
+    @Test
+    void anOutagePassesTheCatchOfTheTaskWhileTheClockOfTheStoreCannotBeRead() {
+        Body cutOff = context -> context.step("ship", () -> {
+            if (context.attempt() == 1) {
+                database.disconnect();
+                await().atMost(LONG)
+                        .untilAsserted(
+                                () -> assertThatThrownBy(reads::now).isInstanceOf(StoreUnavailableException.class));
+                throw new StoreUnavailableException("cut off", null);
+            }
+        });
+        body = context -> {
+            try {
+                refunding(cutOff).run(context);
+                EVENTS.add("shipped " + context.attempt());
+            } finally {
+                database.reconnect();
+            }
+        };
+
+        tasks.prepare("withoutPauses").submit();
+
+        await().atMost(LONG).until(() -> EVENTS.contains("shipped 2"));
+        assertThat(EVENTS).containsExactly("shipped 2");
     }
 
     @Test

@@ -130,7 +130,9 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         }
         Outcome outcome = transactions.withRealCause(failed.orSnoozed());
         TaskRecord withoutRetry = record().edit(draft -> draft.maxAttempts = 1);
-        TaskRecord ended = endWithReset(withoutRetry, rules.finalTransition(claimed, outcome, null));
+        // The time decides only when the task would start again, so any time will do.
+        TaskRecord ended =
+                endWithReset(withoutRetry, rules.at(withoutRetry.dueAt()).finalTransition(claimed, outcome, null));
         if (!ended.isWaiting() && outcome instanceof Outcome.Failed realCause) {
             claimed.markOrdinary(failed);
             claimed.markOrdinary(realCause);

@@ -2,6 +2,8 @@ package org.hatask.internal.durable.worker;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +61,7 @@ final class OutcomeRules {
     }
 
     private final TaskStore store;
+    private final InstantSource clock;
     private final TaskCodec codec;
     private final DurableDependencies dependencies;
     private final String incarnation;
@@ -66,11 +69,22 @@ final class OutcomeRules {
     private final Map<String, RetryPolicy> retryPolicies = new ConcurrentHashMap<>();
 
     OutcomeRules(TaskStore store, DurableDependencies dependencies, Supplier<StopReason> stopReason) {
+        this(store, store::now, dependencies, stopReason);
+    }
+
+    private OutcomeRules(
+            TaskStore store, InstantSource clock, DurableDependencies dependencies, Supplier<StopReason> stopReason) {
         this.store = store;
+        this.clock = clock;
         this.codec = dependencies.codec();
         this.dependencies = dependencies;
         this.incarnation = dependencies.cluster().view().self().incarnation();
         this.stopReason = stopReason;
+    }
+
+    /** Returns these rules for a fixed time. They also work in an outage, in which reading the clock of the store throws. */
+    OutcomeRules at(Instant time) {
+        return new OutcomeRules(store, InstantSource.fixed(time), dependencies, stopReason);
     }
 
     /**
@@ -109,19 +123,20 @@ final class OutcomeRules {
         TaskDefinition task = claimed.task();
         if (outcome == null) {
             TaskFailure failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, String.valueOf(error), null);
-            return record -> Transitions.markFailed(record, store.now(), failure, null);
+            return record -> Transitions.markFailed(record, clock.instant(), failure, null);
         }
         if (outcome instanceof Outcome.Succeeded succeeded) {
             return successTransition(task, succeeded);
         }
         if (outcome instanceof Outcome.Snoozed snoozed) {
-            return record -> Transitions.snooze(record, store.now(), snoozed.delay(), snoozed.reason());
+            return record -> Transitions.snooze(record, clock.instant(), snoozed.delay(), snoozed.reason());
         }
         if (outcome instanceof Outcome.Failed failed && claimed.isOrdinary(failed)) {
             return failureTransition(claimed, failed);
         }
         if (outcome instanceof Outcome.Failed failed && failed.isInterruptedCall()) {
-            return record -> Transitions.markInterrupted(record, store.now(), "A nested task call was interrupted.");
+            return record ->
+                    Transitions.markInterrupted(record, clock.instant(), "A nested task call was interrupted.");
         }
         if (outcome instanceof Outcome.Failed failed
                 && failed.isLostCall()
@@ -135,8 +150,8 @@ final class OutcomeRules {
             boolean mayHaveChildren = outcome instanceof Outcome.Failed && task.then() != null;
             return record -> Transitions.setAside(
                     mayHaveChildren
-                            ? Transitions.markInterrupted(record, store.now(), unreadable)
-                            : Transitions.release(record, store.now()),
+                            ? Transitions.markInterrupted(record, clock.instant(), unreadable)
+                            : Transitions.release(record, clock.instant()),
                     incarnation,
                     unreadable);
         }
@@ -144,27 +159,27 @@ final class OutcomeRules {
             UnaryOperator<TaskRecord> failure = failureTransition(claimed, failed);
             return record -> isFirstFenceRefusal(record, failed)
                     ? Transitions.delayRerunUntil(
-                            Transitions.markFenced(record, store.now()),
-                            store.now().plus(DEMOTION_DELAY))
+                            Transitions.markFenced(record, clock.instant()),
+                            clock.instant().plus(DEMOTION_DELAY))
                     : failure.apply(record);
         }
 
         if (outcome instanceof Outcome.Refused refused) {
             Duration delay = Collections.max(List.of(refused.retryAfter(), MIN_DELAY_AFTER_REFUSAL));
-            return record -> Transitions.release(record, store.now().plus(delay));
+            return record -> Transitions.release(record, clock.instant().plus(delay));
         }
         if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
             return timeoutTransition(claimed, unknown);
         }
         if (outcome instanceof Outcome.Unknown unknown) {
             return record -> unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
-                    ? Transitions.markInterrupted(record, store.now(), toSentence(unknown.reason()))
-                    : Transitions.markOutcomeUnknown(record, store.now(), toSentence(unknown.reason()));
+                    ? Transitions.markInterrupted(record, clock.instant(), toSentence(unknown.reason()))
+                    : Transitions.markOutcomeUnknown(record, clock.instant(), toSentence(unknown.reason()));
         }
         // The remaining outcome is Cancelled. The request is missing only if the store has lost it.
         return record -> record.cancelRequested()
-                ? Transitions.markCancelled(record, store.now())
-                : Transitions.markInterrupted(record, store.now(), "The task store has lost a cancellation.");
+                ? Transitions.markCancelled(record, clock.instant())
+                : Transitions.markInterrupted(record, clock.instant(), "The task store has lost a cancellation.");
     }
 
     boolean isCausedByShutdown(ClaimedTask claimed, Outcome.Failed failed) {
@@ -201,20 +216,20 @@ final class OutcomeRules {
 
     /** Returns the transition for a lost attempt, which counts towards the parking limit. */
     UnaryOperator<TaskRecord> lostTransition(String reason) {
-        return record -> Transitions.markLost(record, store.now(), reason, TaskSupervisor.DEATHS_TO_PARK);
+        return record -> Transitions.markLost(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK);
     }
 
     private UnaryOperator<TaskRecord> successTransition(TaskDefinition task, Outcome.Succeeded succeeded) {
         String json = text(codec.writeResult(task, succeeded.value()));
         return record -> {
-            TaskRecord done = Transitions.markSucceeded(record, store.now(), json);
+            TaskRecord done = Transitions.markSucceeded(record, clock.instant(), json);
             if (store.fits(done)) {
                 return done;
             }
             String problem = "Task " + record
                     + " succeeded and is not executed again, but its result is too large for the task store: "
                     + json.length() + " characters of JSON. Store the data elsewhere and return a reference.";
-            return Transitions.markSucceeded(record, store.now(), text(codec.writeLostResult(problem)));
+            return Transitions.markSucceeded(record, clock.instant(), text(codec.writeLostResult(problem)));
         };
     }
 
@@ -249,7 +264,7 @@ final class OutcomeRules {
             boolean outlastsOutage = record.rerunsOnNodeLoss() && !claimed.isOrdinary(failed);
             int allowed = policy.allowedFailures(failed, record.maxAttempts(), outlastsOutage);
             Duration delay = policy.pauseAfter(record.failures() + 1, claimed.schedulePeriod());
-            return Transitions.markFailed(beforeFailure(task, record), store.now(), failure, delay, allowed);
+            return Transitions.markFailed(beforeFailure(task, record), clock.instant(), failure, delay, allowed);
         };
     }
 
@@ -267,7 +282,7 @@ final class OutcomeRules {
                     unknown.reason(), record.task(), record.id(), String.valueOf(record.lastNode()), null));
             Duration delay = policy.pauseAfter(record.failures() + 1, claimed.schedulePeriod());
             return Transitions.markFailed(
-                    beforeFailure(claimed.task(), record), store.now(), failure, retryable ? delay : null);
+                    beforeFailure(claimed.task(), record), clock.instant(), failure, retryable ? delay : null);
         };
     }
 
