@@ -46,7 +46,7 @@ class Spring7 {
     }
 
     @HaTask
-    @ConcurrencyLimit(limitString = "${limit:1}")
+    @ConcurrencyLimit(limitString = "${test.concurrency-limit:1}")
     static class Limited {
 
         public void limitedFirst(String id) throws Exception {
