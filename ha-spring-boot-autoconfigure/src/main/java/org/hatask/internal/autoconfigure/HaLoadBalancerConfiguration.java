@@ -7,6 +7,7 @@ import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.SearchStrategy;
+import org.springframework.cloud.loadbalancer.core.ReactorLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.context.annotation.Bean;
@@ -30,9 +31,10 @@ class HaLoadBalancerConfiguration {
 
     /**
      * Backs off if the application defines a balancer in a configuration for {@code @LoadBalancerClient("ha-task")}.
+     * Such a bean is often declared with the wider type {@code ReactorLoadBalancer}, like Spring's own.
      */
     @Bean
-    @ConditionalOnMissingBean(value = ReactorServiceInstanceLoadBalancer.class, search = SearchStrategy.CURRENT)
+    @ConditionalOnMissingBean(value = ReactorLoadBalancer.class, search = SearchStrategy.CURRENT)
     ReactorServiceInstanceLoadBalancer taskLoadBalancer(Engine engine, BeanFactory beans) {
         // Unlike an injection, this lookup prefers the chain in this context to any supplier in the application's own.
         return engine.newLoadBalancer(beans.getBean(ServiceInstanceListSupplier.class));
@@ -44,7 +46,7 @@ class HaLoadBalancerConfiguration {
         return beans -> Stream.of(beans.getBeanDefinitionNames())
                 .dropWhile(name -> !name.equals("ignoreDefaults"))
                 .filter(name -> beans.isTypeMatch(name, ServiceInstanceListSupplier.class)
-                        || beans.isTypeMatch(name, ReactorServiceInstanceLoadBalancer.class))
+                        || beans.isTypeMatch(name, ReactorLoadBalancer.class))
                 .map(beans::getBeanDefinition)
                 .forEach(definition -> {
                     definition.setPrimary(false);

@@ -45,6 +45,7 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cloud.client.DefaultServiceInstance;
+import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultResponse;
 import org.springframework.cloud.commons.util.UtilAutoConfiguration;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClient;
@@ -53,6 +54,7 @@ import org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfigurati
 import org.springframework.cloud.loadbalancer.core.CachingServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.HealthCheckServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.RandomLoadBalancer;
+import org.springframework.cloud.loadbalancer.core.ReactorLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ReactorServiceInstanceLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
@@ -213,10 +215,22 @@ class HaAutoConfigurationTest {
     @LoadBalancerClient(name = "ha-task", configuration = LastOne.class)
     static class WithOwnStrategy {}
 
-    @Test
-    void anApplicationsOwnStrategyReplacesOurs() {
+    static class LastOneOfWiderType {
+        @Bean
+        ReactorLoadBalancer<ServiceInstance> lastOne(ServiceInstanceListSupplier candidates) {
+            return new LastOne().lastOne(candidates);
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @LoadBalancerClient(name = "ha-task", configuration = LastOneOfWiderType.class)
+    static class WithOwnStrategyOfWiderType {}
+
+    @ParameterizedTest
+    @ValueSource(classes = {WithOwnStrategy.class, WithOwnStrategyOfWiderType.class})
+    void anApplicationsOwnStrategyReplacesOurs(Class<?> strategy) {
         List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
-        runner.withUserConfiguration(WithDesk.class, WithOwnStrategy.class)
+        runner.withUserConfiguration(WithDesk.class, strategy)
                 .run(context -> assertThat(threeChoices(context.getBean(Engine.class), nodes))
                         .containsOnly(nodes.get(2)));
     }
@@ -310,7 +324,7 @@ class HaAutoConfigurationTest {
 
         @Bean
         @Primary
-        ReactorServiceInstanceLoadBalancer random(ObjectProvider<ServiceInstanceListSupplier> instances) {
+        ReactorLoadBalancer<ServiceInstance> random(ObjectProvider<ServiceInstanceListSupplier> instances) {
             return new RandomLoadBalancer(instances, "any");
         }
     }
