@@ -9,10 +9,12 @@ import com.zaxxer.hikari.HikariDataSource;
 import java.net.ServerSocket;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import org.hatask.internal.jdbc.ConnectionQuota.BorrowPolicy;
+import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +49,23 @@ abstract class ServerConnectionsConformanceTest {
         new JdbcTemplate(server.dataSource("")).batchUpdate(createLimitedUser(user));
         application.setUsername(user);
         application.setMaximumPoolSize(1);
+    }
+
+    @Test
+    void theProxyCountsALargeStatementAsOneRoundTripWithAndWithoutADelay() throws Exception {
+        Duration delay = Duration.ofMillis(100);
+        try (DatabaseProxy proxy = new DatabaseProxy(server);
+                Connection connection = proxy.dataSource().getConnection();
+                Statement statement = connection.createStatement()) {
+            long before = proxy.roundTrips();
+            statement.execute("SELECT '" + "x".repeat(1_000_000) + "'");
+            proxy.delay(delay);
+            long start = System.nanoTime();
+            statement.execute("SELECT '" + "x".repeat(1_000_000) + "'");
+
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(delay);
+            assertThat(proxy.roundTrips() - before).isEqualTo(2);
+        }
     }
 
     @Test
