@@ -11,9 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A connection that only HA Task uses. The connection is in auto-commit mode between transactions. No method leaves a
- * changed setting in the server's session, because a proxy such as PgBouncer may pass that session to the application
- * next. Used by one thread at a time.
+ * A connection that only HA Task uses. On PostgreSQL, no method leaves a changed setting in the server's session, because a proxy such as
+ * PgBouncer may pass that session to the application next. {@link #close} restores all other settings. Used by one thread at a time.
  */
 public final class DedicatedConnection {
 
@@ -38,7 +37,10 @@ public final class DedicatedConnection {
     private final Deque<SqlCallback.Action> settingRestorers = new ArrayDeque<>();
 
     private long plansDiscardedNanos = System.nanoTime();
-    private boolean readCommitted;
+    private int isolation;
+
+    /** Whether a transaction has ended, and auto-commit mode is not restored yet. */
+    private boolean owesAutoCommit;
 
     private Dialect.Scope idleLimit = Dialect.Scope.NONE;
 
@@ -77,13 +79,7 @@ public final class DedicatedConnection {
 
     private void prepare() throws SQLException {
         idleLimit = dialect.idleLimit(connection, IDLE_SECONDS);
-        int isolation = connection.getTransactionIsolation();
-        readCommitted = isolation == Connection.TRANSACTION_READ_COMMITTED;
-        if (!readCommitted && !dialect.hasIsolationPerTransaction()) {
-            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
-            settingRestorers.push(() -> connection.setTransactionIsolation(isolation));
-            readCommitted = true;
-        }
+        isolation = connection.getTransactionIsolation();
         try {
             int timeout = connection.getNetworkTimeout();
             connection.setNetworkTimeout(Runnable::run, timeout);
@@ -104,7 +100,9 @@ public final class DedicatedConnection {
         return borrowed;
     }
 
-    public Connection jdbc() {
+    /** Returns the connection, which is in auto-commit mode outside a transaction. */
+    public Connection jdbc() throws SQLException {
+        restoreAutoCommit();
         return connection;
     }
 
@@ -114,7 +112,7 @@ public final class DedicatedConnection {
 
     /** Returns whether a statement outside a transaction runs at READ COMMITTED. */
     public boolean isReadCommitted() {
-        return readCommitted;
+        return isolation == Connection.TRANSACTION_READ_COMMITTED;
     }
 
     /**
@@ -122,11 +120,30 @@ public final class DedicatedConnection {
      * during the transaction, the database closes the connection after {@value #IDLE_SECONDS} seconds and so releases its locks.
      */
     public <T> T inTransaction(SqlCallback<DedicatedConnection, T> callback) throws SQLException {
-        connection.setAutoCommit(false);
+        T result = inLastTransaction(callback);
+        restoreAutoCommit();
+        return result;
+    }
+
+    /**
+     * Works like {@link #inTransaction} for a caller that runs no further statement, and leaves it to {@link #jdbc} to restore auto-commit
+     * mode. On MySQL, that saves two round trips if the next use of the connection is a transaction too.
+     */
+    public <T> T inLastTransaction(SqlCallback<DedicatedConnection, T> callback) throws SQLException {
+        if (!isReadCommitted() && !dialect.setsIsolationPerTransaction()) {
+            int original = isolation;
+            connection.setTransactionIsolation(Connection.TRANSACTION_READ_COMMITTED);
+            settingRestorers.push(() -> connection.setTransactionIsolation(original));
+            isolation = Connection.TRANSACTION_READ_COMMITTED;
+        }
+        if (!owesAutoCommit) {
+            connection.setAutoCommit(false);
+        }
+        owesAutoCommit = false;
         T result;
         try {
             SqlSession.execute(connection, idleLimit.enter());
-            if (!readCommitted) {
+            if (!isReadCommitted()) {
                 execute("SET TRANSACTION ISOLATION LEVEL READ COMMITTED");
             }
             result = callback.run(this);
@@ -135,6 +152,7 @@ public final class DedicatedConnection {
             try {
                 connection.rollback();
                 finishTransaction();
+                restoreAutoCommit();
             } catch (SQLException broken) {
                 e.addSuppressed(broken);
                 discard();
@@ -156,18 +174,25 @@ public final class DedicatedConnection {
     public void discardOldPlans(long lastWorkNanos) throws SQLException {
         if (lastWorkNanos - plansDiscardedNanos >= 0
                 && System.nanoTime() - plansDiscardedNanos >= PLAN_LIFETIME.toNanos()) {
-            dialect.discardPlans(connection);
+            dialect.discardPlans(jdbc());
             plansDiscardedNanos = System.nanoTime();
         }
     }
 
     private void finishTransaction() throws SQLException {
-        connection.setAutoCommit(true);
+        owesAutoCommit = true;
         SqlSession.execute(connection, idleLimit.leave());
     }
 
+    private void restoreAutoCommit() throws SQLException {
+        if (owesAutoCommit) {
+            connection.setAutoCommit(true);
+            owesAutoCommit = false;
+        }
+    }
+
     void execute(String sql) throws SQLException {
-        SqlSession.execute(connection, List.of(sql));
+        SqlSession.execute(jdbc(), List.of(sql));
     }
 
     Duration networkTimeout() throws SQLException {
@@ -209,6 +234,7 @@ public final class DedicatedConnection {
 
     void close() {
         try (connection) {
+            restoreAutoCommit();
             while (!settingRestorers.isEmpty()) {
                 settingRestorers.pop().run();
             }

@@ -89,9 +89,9 @@ public interface Dialect {
         return Scope.NONE;
     }
 
-    /** Returns whether {@code SET TRANSACTION} sets the isolation level of a single transaction. */
-    default boolean hasIsolationPerTransaction() {
-        return true;
+    /** Returns whether each transaction must set its isolation level, because the level of the session must not change. */
+    default boolean setsIsolationPerTransaction() {
+        return false;
     }
 
     default void setTimeout(Statement statement, int seconds) throws SQLException {

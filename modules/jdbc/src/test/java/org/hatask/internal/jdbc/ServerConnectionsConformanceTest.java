@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /** Tests HA Task's own connections with a real driver and server. */
 abstract class ServerConnectionsConformanceTest {
@@ -77,6 +78,30 @@ abstract class ServerConnectionsConformanceTest {
             await().atMost(TIMEOUT)
                     .ignoreExceptions()
                     .until(() -> query(quota, "SELECT 1").equals("1"));
+        }
+    }
+
+    /** Uses a bare connection, because a pool would restore some of the settings itself. */
+    @Test
+    void aBorrowedConnectionReturnsWithItsSettingsAfterARollbackAndACommit() throws Exception {
+        String idleLimit = server.url().contains("postgresql")
+                ? "SHOW idle_in_transaction_session_timeout"
+                : "SELECT @@wait_timeout";
+        try (Connection connection = server.dataSource("").getConnection()) {
+            connection.setTransactionIsolation(Connection.TRANSACTION_SERIALIZABLE);
+            String before = SqlSession.queryText(connection, idleLimit);
+
+            DedicatedConnection borrowed =
+                    DedicatedConnection.borrowed(new SingleConnectionDataSource(connection, true).getConnection());
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() ->
+                            borrowed.inLastTransaction(same -> SqlSession.queryText(same.jdbc(), "SELECT missing")));
+            borrowed.inLastTransaction(same -> SqlSession.queryText(same.jdbc(), "SELECT 1"));
+            borrowed.close();
+
+            assertThat(connection.getAutoCommit()).isTrue();
+            assertThat(connection.getTransactionIsolation()).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
+            assertThat(SqlSession.queryText(connection, idleLimit)).isEqualTo(before);
         }
     }
 

@@ -67,12 +67,6 @@ public final class H2Dialect implements TaskDialect, FenceDialect {
         return error.getErrorCode() == LOCK_TIMEOUT ? ErrorKind.REPEATABLE_LOCK_TIMEOUT : null;
     }
 
-    /** The level of the session can be changed instead, because H2 has no proxy that shares its sessions. */
-    @Override
-    public boolean hasIsolationPerTransaction() {
-        return false;
-    }
-
     /** Does nothing, because the driver would keep the limit for the whole session. */
     @Override
     public void setTimeout(Statement statement, int seconds) {}

@@ -135,6 +135,12 @@ public final class PostgreSqlDialect
         return new Scope(List.of(setIdleTimeout(seconds)), List.of());
     }
 
+    /** PgBouncer may pass the session to the application. */
+    @Override
+    public boolean setsIsolationPerTransaction() {
+        return true;
+    }
+
     private static String setIdleTimeout(int seconds) {
         return "SET LOCAL idle_in_transaction_session_timeout = '" + seconds + "s'";
     }

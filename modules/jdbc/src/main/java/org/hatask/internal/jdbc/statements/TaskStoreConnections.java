@@ -236,20 +236,22 @@ public final class TaskStoreConnections implements AutoCloseable {
         if (!tablesChecked.get() && (mode != ExecutionMode.LEASE || location.get() == null)) {
             prepareTables(connection, timeouts);
         }
-        SqlTemplates current = templatesFor(connection.jdbc(), location().prefix());
         // Cached query plans must be discarded regularly. That is not allowed on a connection that is borrowed from
         // the application's pool, so such a connection caches no plans.
         boolean cachePlans = !connection.isBorrowed();
         if (cachePlans) {
             connection.discardOldPlans(lastWorkNanos.get());
         }
-        SqlSession session = new SqlSession(connection.jdbc(), current, timeouts.statementSeconds(), cachePlans);
+        SqlCallback<DedicatedConnection, T> inSession = same -> {
+            SqlTemplates current = templatesFor(same.jdbc(), location().prefix());
+            return work.run(new SqlSession(same.jdbc(), current, timeouts.statementSeconds(), cachePlans));
+        };
         boolean autoCommit = mode == ExecutionMode.AUTO_COMMIT
                 || mode == ExecutionMode.LEASE
                 || (mode == ExecutionMode.READ_COMMITTED_STATEMENT && connection.isReadCommitted());
         long start = System.nanoTime();
         try {
-            return autoCommit ? work.run(session) : connection.inTransaction(ignored -> work.run(session));
+            return autoCommit ? inSession.run(connection) : connection.inLastTransaction(inSession);
         } finally {
             if (System.nanoTime() - start >= SLOW_STATEMENT.toNanos()) {
                 recordWork();
