@@ -28,7 +28,7 @@ public interface ClaimStrategy {
 
     /** Returns the heads that are due and not paused. */
     default List<DueQueues.Head> dueHeads(SqlSession session, Collection<String> names) throws SQLException {
-        return DueQueues.dueAndNotPaused(session, heads(session, names));
+        return heads(session, names).stream().filter(DueQueues.Head::due).toList();
     }
 
     /** Returns whether there are {@link #dueHeads}. An idle node asks this in each poll. */

@@ -24,14 +24,21 @@ public final class DueQueues {
     /** Returns the requested name, because a database may also find a corrupt row whose name has trailing spaces. */
     private static final Sql NEXT_HEAD = new Sql(d -> """
             (SELECT %s, keyed, priority, due_at, due_at <= {now} AS due FROM {tasks} {index task_ready}
-             WHERE cluster = {cluster} AND {ready} AND task = :task# AND keyed = :keyed AND priority >= :priority#
+             WHERE cluster = {cluster} AND {ready} AND task = :task# AND keyed = :keyed# AND priority >= :priority#
              ORDER BY {fixed cluster, waiting, task, keyed} priority, due_at LIMIT 1)
             """.formatted(d.matchedColumn("task", ":task#")));
 
     /**
+     * Adds a row without a priority for each paused name. The pauses have the snapshot of the heads, so a task that is submitted after a
+     * pause cannot make its queue due.
+     */
+    private static final String AND_PAUSES =
+            " UNION ALL SELECT task, NULL, NULL, NULL, NULL FROM (" + ControlTable.SELECT_PAUSED_NAMES + ") p";
+
+    /**
      * The first entry of a queue.
      *
-     * @param due may also be false for a paused name, which saves a statement
+     * @param due false for a paused name
      */
     public record Head(String task, boolean keyed, int priority, Instant dueAt, boolean due) {
 
@@ -63,39 +70,44 @@ public final class DueQueues {
         return due;
     }
 
-    static List<Head> dueAndNotPaused(SqlSession session, List<Head> heads) throws SQLException {
-        List<Head> due = heads.stream().filter(Head::due).toList();
-        if (due.isEmpty()) {
-            return due;
-        }
-        // Read last, so that a task that is submitted after a pause cannot make its queue due for this claim.
-        List<String> paused = session.query(ControlTable.SELECT_PAUSED_NAMES, Map.of(), row -> row.getString(1));
-        return due.stream().filter(head -> !paused.contains(head.task())).toList();
-    }
-
+    /** Reads the next priority of all names together, until no name has a further priority. */
     static List<Head> skipThroughQueues(SqlSession session, Collection<String> names) throws SQLException {
-        List<Head> heads = new ArrayList<>(skipThroughPriorities(session, names, false));
-        heads.addAll(skipThroughPriorities(session, names, true));
+        List<Head> last = new ArrayList<>();
+        for (String task : names) {
+            last.add(new Head(task, false, Integer.MIN_VALUE, Instant.EPOCH, false));
+            last.add(new Head(task, true, Integer.MIN_VALUE, Instant.EPOCH, false));
+        }
+        List<Head> heads = new ArrayList<>();
+        while (!last.isEmpty()) {
+            List<Head> next = new ArrayList<>();
+            for (List<Head> part : SqlSession.partition(last)) {
+                next.addAll(headsAfter(session, part));
+            }
+            heads.addAll(next);
+            last = next;
+        }
         return heads;
     }
 
-    /** Reads the next priority of all names in one statement, until no name has a further priority. */
-    private static List<Head> skipThroughPriorities(SqlSession session, Collection<String> names, boolean keyed)
-            throws SQLException {
-        List<Head> last = names.stream()
-                .map(task -> new Head(task, keyed, Integer.MIN_VALUE, Instant.EPOCH, false))
-                .toList();
-        List<Head> heads = new ArrayList<>();
-        while (!last.isEmpty()) {
-            Map<String, Object> parameters = new HashMap<>(Map.of("keyed", keyed));
-            for (int i = 0; i < last.size(); i++) {
-                parameters.put("task" + i, last.get(i).task());
-                parameters.put("priority" + i, last.get(i).priority() + 1L);
-            }
-            last = session.query(
-                    SqlSession.repeat(NEXT_HEAD.in(session), " UNION ALL ", last.size()), parameters, Head::read);
-            heads.addAll(last);
+    private static List<Head> headsAfter(SqlSession session, List<Head> last) throws SQLException {
+        Map<String, Object> parameters = new HashMap<>();
+        for (int i = 0; i < last.size(); i++) {
+            parameters.put("task" + i, last.get(i).task());
+            parameters.put("keyed" + i, last.get(i).keyed());
+            parameters.put("priority" + i, last.get(i).priority() + 1L);
         }
+        String union = SqlSession.repeat(NEXT_HEAD.in(session), " UNION ALL ", last.size());
+        List<Head> heads = new ArrayList<>();
+        List<String> paused = new ArrayList<>();
+        session.query(
+                union + AND_PAUSES,
+                parameters,
+                row -> row.getObject("priority") == null
+                        ? paused.add(row.getString("task"))
+                        : heads.add(Head.read(row)));
+        heads.replaceAll(head -> paused.contains(head.task())
+                ? new Head(head.task(), head.keyed(), head.priority(), head.dueAt(), false)
+                : head);
         return heads;
     }
 }

@@ -126,11 +126,6 @@ final class PostgreSqlClaims implements ClaimStrategy {
     }
 
     @Override
-    public List<DueQueues.Head> dueHeads(SqlSession session, Collection<String> names) throws SQLException {
-        return heads(session, names).stream().filter(DueQueues.Head::due).toList();
-    }
-
-    @Override
     public boolean hasDue(SqlSession session, Collection<String> names) throws SQLException {
         return session.query(DUE_NAMES, Map.of(), row -> row.getString("task")).stream()
                 .anyMatch(names::contains);
