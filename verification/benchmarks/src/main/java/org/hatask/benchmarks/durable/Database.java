@@ -20,15 +20,27 @@ enum Database {
         };
     }
 
-    /** Starts a server with counters for the {@link Usage}, and with enough connections for eight workers. */
-    DatabaseServer start() throws Exception {
+    /**
+     * Starts a server with counters for the {@link Usage}, and with enough connections for eight workers. The server delays each commit that
+     * has written something, while the transaction still holds its locks.
+     */
+    DatabaseServer start(Latency latency) throws Exception {
+        int commitMicros = latency.commitMillis() * 1000;
         Path parent = Path.of(System.getProperty("java.io.tmpdir"));
         return switch (this) {
             case POSTGRESQL ->
                 DatabaseServer.durablePostgreSql(
-                        parent, "max_connections = 400", "shared_preload_libraries = pg_stat_statements");
+                        parent,
+                        "max_connections = 400",
+                        "shared_preload_libraries = pg_stat_statements",
+                        "commit_delay = " + commitMicros,
+                        "commit_siblings = 0");
             case MYSQL ->
-                DatabaseServer.mySql(parent, "--max-connections=400", "--innodb-monitor-enable=trx_rw_commits");
+                DatabaseServer.mySql(
+                        parent,
+                        "--max-connections=400",
+                        "--innodb-monitor-enable=trx_rw_commits",
+                        "--binlog-group-commit-sync-delay=" + commitMicros);
         };
     }
 

@@ -6,6 +6,7 @@ import com.github.kagkarlsson.scheduler.SchedulerClient;
 import com.github.kagkarlsson.scheduler.SchedulerName;
 import com.github.kagkarlsson.scheduler.jdbc.AutodetectJdbcCustomization;
 import com.github.kagkarlsson.scheduler.jdbc.JdbcCustomization;
+import com.github.kagkarlsson.scheduler.task.Task;
 import com.github.kagkarlsson.scheduler.task.helper.OneTimeTask;
 import com.github.kagkarlsson.scheduler.task.helper.Tasks;
 import java.time.Duration;
@@ -98,7 +99,11 @@ final class DbScheduler implements DurableContender {
     }
 
     private SchedulerBuilder worker(String name, DataSource dataSource, int threads) {
-        return Scheduler.create(dataSource, task, writingTask(dataSource))
+        return worker(name, dataSource, threads, List.of(task, writingTask(dataSource)));
+    }
+
+    SchedulerBuilder worker(String name, DataSource dataSource, int threads, List<Task<?>> tasks) {
+        return Scheduler.create(dataSource, tasks)
                 .jdbcCustomization(dialect(dataSource))
                 .schedulerName(new SchedulerName.Fixed(name))
                 .threads(threads)

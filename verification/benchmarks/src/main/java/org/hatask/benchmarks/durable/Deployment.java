@@ -22,6 +22,7 @@ import java.util.stream.LongStream;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.calls.ChildProcess;
 import org.hatask.benchmarks.durable.DurableBenchmark.Options;
+import org.hatask.support.jdbc.DatabaseProxy;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -41,6 +42,7 @@ final class Deployment implements AutoCloseable {
     private final Path logFile = Files.createTempFile("tasks-", ".log");
     private final TaskLog log = new TaskLog(logFile);
     private final DatabaseServer server;
+    private final DatabaseProxy proxy;
     private final HikariDataSource pool;
     private final JdbcTemplate jdbc;
 
@@ -63,7 +65,8 @@ final class Deployment implements AutoCloseable {
         this.options = options;
         this.submitterExecutes = submitterExecutes;
         this.declarations = declarations;
-        server = options.database().start();
+        server = options.database().start(options.latency());
+        proxy = new DatabaseProxy(server);
         pool = options.database().pool(server.url());
         pool.setMinimumIdle(1);
         if (options.database() == Database.POSTGRESQL) {
@@ -83,6 +86,7 @@ final class Deployment implements AutoCloseable {
         }
         product.create(options.database(), options.loads(), declarations).createTables(pool);
         scaleTo(options.workers());
+        proxy.delay(options.latency().roundTrip());
     }
 
     /** Starts or stops processes until the submitter and this many workers are running. */
@@ -126,7 +130,8 @@ final class Deployment implements AutoCloseable {
                 product.option(),
                 "" + number,
                 "" + threads,
-                server.url(),
+                // Even without a delay, the proxy would cost time.
+                options.latency().roundTrip().isZero() ? server.url() : proxy.url(),
                 logFile.toString(),
                 options.database().name(),
                 options.loads().stream().map(Load::option).collect(Collectors.joining(",")),
@@ -289,6 +294,7 @@ final class Deployment implements AutoCloseable {
     @Override
     public void close() throws Exception {
         try (server;
+                proxy;
                 pool) {
             stopNodes();
         } finally {

@@ -20,7 +20,7 @@ public final class DurableBenchmark {
 
     private static final List<Product> MAIN_PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);
     private static final List<String> MYSQL_SCENARIOS =
-            List.of("cold", "throughput", "latency", "idle", "kill", "scaling");
+            List.of("cold", "throughput", "latency", "idle", "kill", "scaling", "many-rates", "steps", "keys");
 
     /**
      * @param threads the executing threads of each worker
@@ -33,6 +33,7 @@ public final class DurableBenchmark {
             List<Product> only,
             List<String> scenarios,
             Database database,
+            Latency latency,
             List<Load> loads,
             int rounds,
             int workers,
@@ -45,6 +46,15 @@ public final class DurableBenchmark {
         Options {
             if (scenarios.contains("soak") && (scenarios.size() > 1 || !only.equals(List.of(Product.HA_TASK)))) {
                 throw new IllegalArgumentException("The scenario soak runs alone, and only with ha-task.");
+            }
+            if (!Collections.disjoint(scenarios, ZonesBenchmark.SCENARIOS)
+                    && !ZonesBenchmark.SCENARIOS.containsAll(scenarios)) {
+                throw new IllegalArgumentException(
+                        "The scenarios " + ZonesBenchmark.SCENARIOS + " cannot run together with others.");
+            }
+            if (!latency.equals(Latency.NONE) && !Collections.disjoint(scenarios, FlowBenchmark.SCENARIOS)) {
+                throw new IllegalArgumentException("The scenarios " + FlowBenchmark.SCENARIOS
+                        + " support neither --round-trip-millis nor --commit-millis.");
             }
             if (submitterExecutes && !(MAIN_PRODUCTS.containsAll(only) && scenarios.equals(List.of("latency")))) {
                 throw new IllegalArgumentException(
@@ -60,7 +70,11 @@ public final class DurableBenchmark {
         static Options of(Arguments arguments) {
             List<String> scenarios = List.of(
                     arguments.text("scenarios", "throughput,latency,idle,kill").split(","));
-            List<String> known = Stream.of(List.of(IdleBenchmark.SCENARIO), Scenarios.NAMES, FlowBenchmark.SCENARIOS)
+            List<String> known = Stream.of(
+                            List.of(IdleBenchmark.SCENARIO),
+                            Scenarios.NAMES,
+                            FlowBenchmark.SCENARIOS,
+                            ZonesBenchmark.SCENARIOS)
                     .flatMap(List::stream)
                     .toList();
             if (!known.containsAll(scenarios)) {
@@ -86,6 +100,7 @@ public final class DurableBenchmark {
                             .toList(),
                     scenarios,
                     database,
+                    Latency.of(arguments),
                     isSoak ? List.of(Load.MIXED) : Load.listOf(arguments.text("loads", "transactional,plain")),
                     arguments.number("rounds", 3, 1),
                     arguments.number("workers", 2, 1),
@@ -111,7 +126,12 @@ public final class DurableBenchmark {
         FlowOptions flow = options.selectsAnyOf(FlowBenchmark.SCENARIOS) ? FlowOptions.of(arguments) : null;
         IdleBenchmark idle =
                 options.scenarios().contains(IdleBenchmark.SCENARIO) ? IdleBenchmark.of(arguments, options) : null;
+        ZonesBenchmark zones =
+                options.selectsAnyOf(ZonesBenchmark.SCENARIOS) ? new ZonesBenchmark(arguments, options) : null;
         arguments.rejectUnknownOptions();
+        if (zones != null) {
+            zones.run();
+        }
         if (idle != null) {
             idle.run();
         }

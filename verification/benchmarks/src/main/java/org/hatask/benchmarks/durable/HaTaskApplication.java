@@ -108,7 +108,8 @@ final class HaTaskApplication implements DurableContender {
                 // Each of the intended retries would log a warning.
                 settings.add("logging.level.org.hatask.internal.durable.worker.FailureLog=error");
             }
-            node = new HaTaskNode(dataSource, threads, beans, settings, declarations);
+            settings.addAll(declarations.settings());
+            node = new HaTaskNode(dataSource, threads, beans, settings, declarations.beans());
             limited = hasLimits ? LimitedTasks.callsOf(node.bean(LimitedTasks.class)) : List.of();
             service = node.bean(OrderService.class);
             tasks = node.bean(HaTasks.class);

@@ -2,6 +2,7 @@ package org.hatask.benchmarks.durable;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import javax.sql.DataSource;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskManager;
@@ -24,7 +25,7 @@ final class HaTaskNode implements AutoCloseable {
 
     /** Starts a node with these beans and additional properties. The caller owns the data source. */
     HaTaskNode(DataSource dataSource, int threads, List<Class<?>> beans, List<String> settings) {
-        this(dataSource, threads, beans, settings, Declarations.NONE);
+        this(dataSource, threads, beans, settings, Map.of());
     }
 
     HaTaskNode(
@@ -32,7 +33,7 @@ final class HaTaskNode implements AutoCloseable {
             int threads,
             List<Class<?>> beans,
             List<String> settings,
-            Declarations declarations) {
+            Map<String, Class<?>> namedBeans) {
         List<String> properties = new ArrayList<>(List.of(
                 "spring.application.name=benchmark",
                 "spring.main.banner-mode=off",
@@ -44,7 +45,6 @@ final class HaTaskNode implements AutoCloseable {
                 "ha.durable.slots=" + threads,
                 "ha.executor.threads=" + threads));
         properties.addAll(settings);
-        properties.addAll(declarations.settings());
         context = new SpringApplicationBuilder(Application.class)
                 .sources(beans.toArray(Class<?>[]::new))
                 .web(WebApplicationType.SERVLET)
@@ -55,8 +55,7 @@ final class HaTaskNode implements AutoCloseable {
                                 DataSource.class,
                                 () -> dataSource,
                                 definition -> definition.setDestroyMethodName("")))
-                .initializers(
-                        starting -> declarations.beans().forEach(((GenericApplicationContext) starting)::registerBean))
+                .initializers(starting -> namedBeans.forEach(((GenericApplicationContext) starting)::registerBean))
                 .run();
     }
 

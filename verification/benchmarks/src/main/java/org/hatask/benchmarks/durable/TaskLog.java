@@ -113,13 +113,17 @@ final class TaskLog {
 
     /** Polls until a condition holds. Fails after a minute. */
     static void await(String event, BooleanSupplier condition) throws InterruptedException {
+        await(event, 5, condition);
+    }
+
+    static void await(String event, long pollMillis, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + PROGRESS_TIMEOUT.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
                 throw new IllegalStateException(
                         "Gave up waiting for " + event + " after " + PROGRESS_TIMEOUT.toSeconds() + "s.");
             }
-            Thread.sleep(5);
+            Thread.sleep(pollMillis);
         }
     }
 

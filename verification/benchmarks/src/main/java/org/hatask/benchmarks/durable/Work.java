@@ -36,6 +36,10 @@ final class Work {
         millis = newMillis;
     }
 
+    static int calls() {
+        return CALLS.get();
+    }
+
     static void reset() {
         CALLS.set(0);
     }

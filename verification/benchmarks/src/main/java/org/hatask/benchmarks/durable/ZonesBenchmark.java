@@ -1,0 +1,289 @@
+package org.hatask.benchmarks.durable;
+
+import com.github.kagkarlsson.scheduler.Scheduler;
+import com.github.kagkarlsson.scheduler.task.helper.RecurringTask;
+import com.github.kagkarlsson.scheduler.task.helper.Tasks;
+import com.github.kagkarlsson.scheduler.task.schedule.FixedDelay;
+import java.sql.Timestamp;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.hatask.HaSchedules;
+import org.hatask.Timing;
+import org.hatask.benchmarks.Arguments;
+import org.hatask.benchmarks.durable.DurableBenchmark.Options;
+import org.hatask.internal.durable.TaskManager;
+
+/**
+ * Measures the loads whose speed depends on sequential round trips to the database. All nodes run in this process, so that they share the
+ * work of the JIT compilers.
+ */
+final class ZonesBenchmark {
+
+    static final List<String> SCENARIOS = List.of("schedules", "many-rates", "steps", "keys");
+
+    /** The slots of a node with a default connection pool. */
+    private static final int DEFAULT_SLOTS = 4;
+
+    private static final int SCHEDULES = 1000;
+    private static final int SCHEDULING_THREADS = 8;
+    private static final int SCHEDULES_POLL_MILLIS = 50;
+    private static final DateTimeFormatter DAILY_CRON =
+            DateTimeFormatter.ofPattern("s m H * * *").withZone(ZoneOffset.UTC);
+
+    /** A backlog lasts this much longer than its measurement. */
+    private static final int SPARE_SECONDS = 2;
+
+    private static final ZoneTask PLAIN = new ZoneTask("plain", ZoneTask.Plain.class, "");
+
+    /** The nodes never reach the concurrency and the rate, so the results show the ceilings of such limits. */
+    private static final List<ZoneTask> KINDS = List.of(
+            PLAIN,
+            new ZoneTask("keyed", ZoneTask.Keyed.class, ""),
+            new ZoneTask("ordered", ZoneTask.Keyed.class, "ordered=true"),
+            new ZoneTask("concurrency", ZoneTask.Plain.class, "concurrency=1000"),
+            new ZoneTask("rate", ZoneTask.Plain.class, "rate=10000/1s"));
+
+    /**
+     * Tasks whose starts are counted together.
+     *
+     * @param millis the duration of a task
+     * @param maxPerSecond the highest possible rate of each name
+     */
+    private record Backlog(String title, List<ZoneTask> names, int millis, double maxPerSecond) {
+
+        static Backlog of(String title, ZoneTask task, int millis, int slotsOfAllNodes) {
+            return new Backlog(title, List.of(task), millis, slotsOfAllNodes * 1000.0 / millis);
+        }
+
+        long starts() {
+            return names.stream().mapToLong(ZoneTask::starts).sum();
+        }
+    }
+
+    private final Options options;
+    private final int warmUpSeconds;
+    private final int seconds;
+    private final int leadSeconds;
+    private final int keys;
+    private final int stretch;
+    private final List<Integer> nodeCounts;
+    private final List<ZoneTask> kinds;
+
+    /** Replaces the slots of each scenario, unless it is 0. */
+    private final int slotsOption;
+
+    ZonesBenchmark(Arguments arguments, Options options) {
+        this.options = options;
+        warmUpSeconds = arguments.number("warm-up-seconds", 10, 1);
+        seconds = arguments.number("seconds", 5, 1);
+        leadSeconds = arguments.number("lead-seconds", 15, 1);
+        slotsOption = arguments.number("slots", 0, 0);
+        keys = arguments.number("keys", 200, 1);
+        stretch = options.scenarios().equals(List.of("keys")) ? arguments.number("stretch", 1, 1) : 1;
+        String nodes = arguments.text("nodes", "1,4,8");
+        if (!nodes.matches("[1-9]\\d*(,[1-9]\\d*)*")) {
+            throw new IllegalArgumentException("--nodes must be positive numbers, separated by commas.");
+        }
+        nodeCounts = Stream.of(nodes.split(",")).map(Integer::valueOf).sorted().toList();
+        kinds = Stream.of(arguments.text("kinds", "plain,keyed,ordered").split(","))
+                .map(ZonesBenchmark::kind)
+                .toList();
+    }
+
+    private static ZoneTask kind(String option) {
+        return KINDS.stream()
+                .filter(kind -> kind.bean().equals(option))
+                .findFirst()
+                .orElseThrow(() -> new IllegalArgumentException("--kinds must be a selection from "
+                        + KINDS.stream().map(ZoneTask::bean).toList() + "."));
+    }
+
+    void run() throws Exception {
+        for (String scenario : options.scenarios()) {
+            ResultTable table = new ResultTable(scenario);
+            if (options.only().contains(Product.HA_TASK)) {
+                try (ZoneCluster cluster = new ZoneCluster(options.database(), options.latency(), stretch)) {
+                    switch (scenario) {
+                        case "schedules" -> measureHaTaskSchedules(cluster, table);
+                        case "many-rates" -> measureManyRates(cluster, table);
+                        case "steps" -> measureSteps(cluster, table);
+                        case "keys" -> measureKeys(cluster, table);
+                        default -> throw new IllegalArgumentException("'" + scenario + "' is not a known scenario.");
+                    }
+                }
+            }
+            if (options.only().contains(Product.DB_SCHEDULER) && scenario.equals("schedules")) {
+                try (ZoneCluster cluster = new ZoneCluster(options.database(), options.latency(), stretch)) {
+                    measureDbSchedulerSchedules(cluster, table);
+                }
+            }
+            if (scenario.equals("schedules")) {
+                table.print();
+            } else {
+                table.printRelativeToFirst();
+            }
+        }
+    }
+
+    private int slotsOr(int slotsOfScenario) {
+        return slotsOption > 0 ? slotsOption : slotsOfScenario;
+    }
+
+    private void measureHaTaskSchedules(ZoneCluster cluster, ResultTable table) throws Exception {
+        ZoneTask task = new ZoneTask("scheduled", ZoneTask.Skippable.class, "");
+        cluster.growTo(2, slotsOr(DEFAULT_SLOTS), List.of(task));
+        HaSchedules schedules = cluster.bean(HaSchedules.class);
+        measureSchedules(
+                cluster,
+                table,
+                Product.HA_TASK,
+                (id, due) -> schedules.put(task.name(), id, Timing.cron(DAILY_CRON.format(due), ZoneOffset.UTC)),
+                "SELECT count(*) FROM ha_schedule WHERE next_at <= ?");
+    }
+
+    private void measureDbSchedulerSchedules(ZoneCluster cluster, ResultTable table) throws Exception {
+        DbScheduler library = new DbScheduler(options.database());
+        library.createTables(cluster.jdbc().getDataSource());
+        RecurringTask<Void> task =
+                Tasks.recurring("scheduled", FixedDelay.ofHours(24)).execute((instance, context) -> Work.call(""));
+        List<Scheduler> nodes = Stream.of("node-0", "node-1")
+                .map(name -> library.worker(name, cluster.newPool(), slotsOr(DEFAULT_SLOTS), List.of(task))
+                        .build())
+                .toList();
+        nodes.forEach(Scheduler::start);
+        try {
+            measureSchedules(
+                    cluster,
+                    table,
+                    Product.DB_SCHEDULER,
+                    (id, due) -> nodes.get(0).scheduleIfNotExists(task.instance(id), due),
+                    "SELECT count(*) FROM scheduled_tasks WHERE execution_time <= ?");
+        } finally {
+            nodes.forEach(Scheduler::stop);
+        }
+    }
+
+    /**
+     * Measures from the time at which all schedules are due until each has its next time.
+     *
+     * @param create stores a daily schedule with an id and a first time
+     * @param countDue counts the schedules that have not advanced beyond a time
+     */
+    private void measureSchedules(
+            ZoneCluster cluster,
+            ResultTable table,
+            Product product,
+            BiConsumer<String, Instant> create,
+            String countDue)
+            throws Exception {
+        for (int round = 1; round <= options.rounds(); round++) {
+            Work.reset();
+            Instant due = Instant.now().plusSeconds(leadSeconds + 1).truncatedTo(ChronoUnit.SECONDS);
+            Concurrently.run(SCHEDULING_THREADS, thread -> {
+                for (int number = thread; number < SCHEDULES; number += SCHEDULING_THREADS) {
+                    create.accept(due.getEpochSecond() + "-" + number, due);
+                }
+            });
+            try (AutoCloseable delay = cluster.delayRoundTrips()) {
+                long millisLeft = Duration.between(Instant.now(), due).toMillis();
+                if (millisLeft <= 0) {
+                    throw new IllegalArgumentException(
+                            "The schedules were due before all were stored. Raise --lead-seconds.");
+                }
+                Thread.sleep(millisLeft);
+                long tripsBefore = cluster.roundTrips();
+                TaskLog.await(
+                        "the runs of the schedules",
+                        SCHEDULES_POLL_MILLIS,
+                        () -> cluster.jdbc().queryForObject(countDue, Long.class, Timestamp.from(due)) == 0);
+                double trips = cluster.roundTrips() - tripsBefore;
+                table.add(
+                        product.title(),
+                        "seconds",
+                        Duration.between(due, Instant.now()).toMillis() / 1e3);
+                table.add(product.title(), "skipped of " + SCHEDULES, SCHEDULES - Work.calls());
+                table.add(product.title(), "round trips per schedule", trips / SCHEDULES);
+            }
+        }
+    }
+
+    private void measureManyRates(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(32);
+        List<ZoneTask> names = IntStream.range(0, 20)
+                .mapToObj(number -> new ZoneTask("limited" + number, ZoneTask.Plain.class, "rate=10/1s"))
+                .toList();
+        cluster.growTo(2, slots, Stream.concat(names.stream(), Stream.of(PLAIN)).toList());
+        Backlog limited = new Backlog("20 names at 10/1s", names, 0, 10);
+        Backlog plain = Backlog.of("plain", PLAIN, 200, 2 * slots);
+        measure(cluster, table, "alone", plain);
+        measure(cluster, table, "alone", limited);
+        measure(cluster, table, "together", plain, limited);
+    }
+
+    private void measureSteps(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(64);
+        ZoneTask inStep = new ZoneTask("step", ZoneTask.InStep.class, "");
+        cluster.growTo(1, slots, List.of(PLAIN, inStep));
+        measure(cluster, table, "without a step", Backlog.of("1 node", PLAIN, 100, slots));
+        measure(cluster, table, "in a step", Backlog.of("1 node", inStep, 100, slots));
+    }
+
+    private void measureKeys(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(DEFAULT_SLOTS);
+        for (int nodes : nodeCounts) {
+            cluster.growTo(nodes, slots, kinds);
+            String title = nodes == 1 ? "1 node" : nodes + " nodes";
+            for (ZoneTask kind : kinds) {
+                measure(cluster, table, kind.bean(), Backlog.of(title, kind, 50 * stretch, nodes * slots));
+            }
+        }
+    }
+
+    /** Runs the backlogs at the same time, and pauses their names afterwards. */
+    private void measure(ZoneCluster cluster, ResultTable table, String subject, Backlog... backlogs) throws Exception {
+        var commands = cluster.bean(TaskManager.class).commands();
+        List<ZoneTask> names =
+                Stream.of(backlogs).flatMap(backlog -> backlog.names().stream()).toList();
+        int backlogSeconds = warmUpSeconds + options.rounds() * seconds + SPARE_SECONDS;
+        for (Backlog backlog : backlogs) {
+            for (ZoneTask task : backlog.names()) {
+                commands.pause(task.name());
+                cluster.fillBacklog(task, Math.round(backlog.maxPerSecond() * backlogSeconds), keys, backlog.millis());
+            }
+        }
+        names.forEach(task -> commands.resume(task.name()));
+        try (AutoCloseable delay = cluster.delayRoundTrips()) {
+            Thread.sleep(warmUpSeconds * 1000L);
+            for (int round = 1; round <= options.rounds(); round++) {
+                measureRound(cluster, table, subject, backlogs);
+            }
+            if (!names.stream().allMatch(cluster::hasBacklog)) {
+                throw new IllegalStateException("A backlog was used up before the end of its measurement.");
+            }
+        }
+        names.forEach(task -> commands.pause(task.name()));
+    }
+
+    private void measureRound(ZoneCluster cluster, ResultTable table, String subject, Backlog... backlogs)
+            throws InterruptedException {
+        long[] startsBefore = Stream.of(backlogs).mapToLong(Backlog::starts).toArray();
+        long tripsBefore = cluster.roundTrips();
+        long start = System.nanoTime();
+        Thread.sleep(seconds * 1000L);
+        double trips = cluster.roundTrips() - tripsBefore;
+        for (int i = 0; i < backlogs.length; i++) {
+            int starts = (int) (backlogs[i].starts() - startsBefore[i]);
+            table.add(subject, backlogs[i].title() + ", tasks/s", Work.perSecond(starts, start));
+            if (backlogs.length == 1) {
+                table.add(subject, backlogs[i].title() + ", round trips per task", trips / starts);
+            }
+        }
+    }
+}
