@@ -44,4 +44,9 @@ public record TaskLimit(
     public boolean countsRunningTasks() {
         return concurrency > 0 || ordered;
     }
+
+    /** Returns whether the limit demands nothing but the order of each key. The order implies any concurrency per key. */
+    public boolean isOnlyAnOrder() {
+        return ordered && rate == null && (concurrency == 0 || perKey);
+    }
 }

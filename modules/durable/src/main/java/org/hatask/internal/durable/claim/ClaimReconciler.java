@@ -175,6 +175,7 @@ final class ClaimReconciler {
                 return;
             }
         }
+        claimedTasks.finishWaiting(claimed::equals).forEach(runner::release);
         if (claimed.state() == ClaimedTask.ClaimState.RUNNING) {
             runner.interrupt(claimed, "the task store no longer has the claim of this attempt");
         }

@@ -72,6 +72,9 @@ final class TaskPoller {
     /** The names and former names of this node's stored tasks. */
     private final List<String> storedNames;
 
+    /** The prefetch of each name whose last claim met a busy lock. A node that waits for a lock finishes few tasks, but is not slow. */
+    private final Map<String, Integer> postponedPrefetch = new HashMap<>();
+
     /** The number of claims that have returned tasks. */
     private long successfulClaims;
 
@@ -161,11 +164,24 @@ final class TaskPoller {
     }
 
     /**
-     * Returns whether a claimed task may wait for a slot. A task with a limit would count against the limit without running. A task with
-     * {@link NodeLoss#FAIL} would fail with this node although its method was never called.
+     * Returns how many tasks of this name may wait for a slot. Such a task may hold its ordered key, but must not use up a concurrency or a
+     * rate. A task with {@link NodeLoss#FAIL} would fail with this node although its method was never called.
      */
-    private boolean mayPrefetch(String task, List<TaskLimit> effective) {
-        return !isLimited(task, effective) && registry.find(task).orElseThrow().onNodeLoss() == NodeLoss.RERUN;
+    private int prefetchCount(String task, int freeSlots, List<TaskLimit> effective) {
+        List<TaskLimit> ofTask = ClusterLimits.applyingTo(registry.names(task), effective);
+        if (!ofTask.stream().allMatch(TaskLimit::isOnlyAnOrder)
+                || registry.concurrency(task) != null
+                || registry.find(task).orElseThrow().onNodeLoss() == NodeLoss.FAIL) {
+            return 0;
+        }
+        Set<String> names = new HashSet<>(Set.of(task));
+        if (freeSlots > 0) {
+            // The names of an order are in the same claim, which a name without tasks would otherwise keep small.
+            ofTask.forEach(order -> names.addAll(order.tasks()));
+        }
+        return names.stream()
+                .mapToInt(claimedTasks::prefetchCount)
+                .reduce(postponedPrefetch.getOrDefault(task, 0), Math::max);
     }
 
     private boolean isLimited(String task, List<TaskLimit> among) {
@@ -182,8 +198,9 @@ final class TaskPoller {
         Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
         Map<String, Integer> capacity = new HashMap<>(freeCapacity);
         claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
-        capacity.replaceAll(
-                (task, slots) -> mayPrefetch(task, effective) ? slots + claimedTasks.prefetchCount(task) : slots);
+        Map<String, Integer> prefetch = new HashMap<>(freeCapacity);
+        prefetch.replaceAll((task, slots) -> prefetchCount(task, slots, effective));
+        prefetch.forEach((task, count) -> capacity.merge(task, count, Integer::sum));
         capacity.replaceAll(this::limitByVerdict);
         capacity.values().removeIf(slots -> slots <= 0);
         if (capacity.isEmpty()) {
@@ -218,7 +235,7 @@ final class TaskPoller {
                 effective,
                 overdueBefore,
                 claimedTasks.maxNodeDeaths());
-        List<TaskRecord> records = store.claim(request, pacer::retrySoon);
+        List<TaskRecord> records = claimInStore(request, prefetch);
         successfulClaims += records.isEmpty() ? 0 : 1;
         List<ClaimedTask> claimed = reconciler.withoutRepeatedClaims(records).stream()
                 .map(record -> toClaimed(record, request))
@@ -233,6 +250,19 @@ final class TaskPoller {
         omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
         expectStarts(records, effective);
         return records.size() == atMost;
+    }
+
+    /** Makes the claim. After a busy lock, the names that got no task keep their prefetch for the next claim. */
+    private List<TaskRecord> claimInStore(ClaimRequest request, Map<String, Integer> prefetch) {
+        postponedPrefetch.keySet().removeAll(request.tasks().keySet());
+        List<TaskRecord> records = store.claim(request, () -> {
+            pacer.retrySoon();
+            prefetch.keySet().stream()
+                    .filter(request::isControlled)
+                    .forEach(task -> postponedPrefetch.put(task, prefetch.get(task)));
+        });
+        records.forEach(record -> postponedPrefetch.remove(registry.currentName(record.task())));
+        return records;
     }
 
     private int limitByVerdict(String name, int slots) {

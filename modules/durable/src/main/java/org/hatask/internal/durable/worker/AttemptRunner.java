@@ -323,8 +323,9 @@ public final class AttemptRunner {
     /** Releases a FINISHING task that was never started, so that any node can claim the task. */
     public void release(ClaimedTask claimed) {
         // A suspect may be released once for each other suspect, and must not wait behind the backlog each time.
-        writeFinalChange(
-                claimed, task -> Transitions.release(task, task.nodeDeaths() > 0 ? task.dueAt() : store.now()), null);
+        // Nor must a task for which the other tasks of its limit may wait.
+        boolean keepsDueTime = claimed.record().nodeDeaths() > 0 || claimed.holdsLimit();
+        writeFinalChange(claimed, task -> Transitions.release(task, keepsDueTime ? task.dueAt() : store.now()), null);
     }
 
     private void writeFinalChange(
@@ -399,8 +400,9 @@ public final class AttemptRunner {
         return failuresAfterCommit;
     }
 
-    /** Stops the attempt of a task whose cancellation was requested. */
+    /** Stops or prevents the attempt of a task whose cancellation was requested. */
     public void cancel(ClaimedTask claimed) {
+        claimedTasks.finishWaiting(claimed::equals).forEach(this::release);
         Attempt attempt = claimed.attempt();
         if (attempt != null) {
             executor.cancel(attempt.taskId(), attempt.number(), "cancellation was requested");

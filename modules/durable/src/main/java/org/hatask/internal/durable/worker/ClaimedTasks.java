@@ -339,7 +339,7 @@ public final class ClaimedTasks {
      * would start sooner. It is also zero while the free slots suffice, and while enough tasks wait, so that claims are few and large.
      */
     public synchronized int prefetchCount(String name) {
-        if (!needsMore(name) || limits.apply(name) != null) {
+        if (!needsMore(name)) {
             return 0;
         }
         int recent = count(lastFinished, name);
