@@ -230,7 +230,9 @@ public final class ClaimDispatcher {
                                 : claimFreePlaces(session, request, competing.get(0)))
                 .map(quarantine::filter)
                 .orElse(List.of());
-        blockedNames.addAll(names(part.queues()));
+        if (!locks.isBrieflyBusy(part.locks())) {
+            blockedNames.addAll(names(part.queues()));
+        }
         claimed.forEach(task -> blockedNames.remove(task.task()));
         return claimed;
     }

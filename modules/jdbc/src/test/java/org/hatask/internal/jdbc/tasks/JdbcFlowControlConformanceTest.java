@@ -186,6 +186,23 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void aBusyLockAddsNoReadsToTheNextClaim() {
+        ClaimRequest request = request(limit("mail", "mail"));
+        submit("mail", "key");
+        submit("mail", "key");
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
+            succeed(other.claim(request));
+            assertThat(whileLocked("mail", () -> other.claim(request))).isEmpty();
+            observed.statements.clear();
+
+            assertThat(whileLocked("mail", () -> other.claim(request))).isEmpty();
+
+            assertThat(observed.statements).noneMatch(sql -> sql.contains("ha_task_lane"));
+        }
+    }
+
+    @Test
     void aClaimUnderAnotherLimitProceedsWhileALimitIsLocked() {
         TaskLimit[] limits = {limit("a", "mail"), limit("b", "bill")};
         String mail = submit("mail", "key");
