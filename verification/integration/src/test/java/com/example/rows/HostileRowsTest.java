@@ -151,7 +151,8 @@ class HostileRowsTest {
                 "INSERT INTO ha_task_checkpoint (cluster, id, content, children) SELECT cluster, id, ?, 0 FROM ha_task WHERE id = ?",
                 checkpoint,
                 id);
-        jdbc.update("UPDATE ha_task SET due_at = submitted_at WHERE id = ?", id);
+        // Only a task that was claimed before reads its checkpoint.
+        jdbc.update("UPDATE ha_task SET due_at = submitted_at, claim_no = 1 WHERE id = ?", id);
 
         DurableTask waiting = await().atMost(TestNodes.TIMEOUT)
                 .until(() -> tasks.find(id).orElseThrow(), task -> task.error() != null);

@@ -398,6 +398,20 @@ class StepsTest {
     }
 
     @Test
+    void onlyALaterClaimReadsTheCheckpoint() {
+        String insert =
+                "INSERT INTO ha_task_checkpoint (cluster, id, content, children) SELECT cluster, id, '[7]', 0 FROM ha_task WHERE id = ?";
+        runTwice(context -> {
+            if (context.attempt() == 1) {
+                jdbc.update(insert, context.taskId());
+            }
+            EVENTS.add("read " + context.checkpoint(Integer.class).orElse(null));
+        });
+
+        assertThat(EVENTS).containsExactly("read null", "read 7");
+    }
+
+    @Test
     void aRetryKeepsTheStepsAndARestartDiscardsThem() {
         String id = run("once", context -> {
                     context.step("charge", String.class, () -> did("charge", "secret"));

@@ -56,7 +56,7 @@ public final class AttemptTransactions implements TransactionHook {
     private final ReentrantLock replacing = new ReentrantLock();
 
     /** Supplies the committed checkpoint, and reads and parses it only once. */
-    private volatile Supplier<Checkpoint> stored = SingletonSupplier.of(this::readCheckpoint);
+    private volatile Supplier<Checkpoint> stored;
 
     /** Copied from the committed checkpoint, because the thread that ends the attempt must not wait for the store. */
     private final AtomicInteger attemptOfLastReset = new AtomicInteger();
@@ -77,6 +77,9 @@ public final class AttemptTransactions implements TransactionHook {
         this.recorder = recorder;
         this.store = store;
         this.failuresAfterCommit = failuresAfterCommit;
+        // Only a claim can save a checkpoint. Unlike the number of the attempt, the number of the claim is never used
+        // again.
+        this.stored = claim.record().claimNo() == 1 ? Checkpoint::new : SingletonSupplier.of(this::readCheckpoint);
     }
 
     // From the begin of a transaction to its completion

@@ -20,7 +20,6 @@ import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableTaskException;
@@ -62,16 +61,17 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     AttemptJournal(
             ClaimedTask claimed,
             ChangeWriter writer,
-            TaskStore tasks,
+            JournalStore store,
+            ClaimChecks claims,
             TaskCodec codec,
             OutcomeRules rules,
             FailuresAfterCommit failuresAfterCommit) {
         this.rules = rules;
-        this.store = tasks.journal();
+        this.store = store;
         this.claimed = claimed;
         this.writer = writer;
         this.transactions = new AttemptTransactions(claimed, this, store, failuresAfterCommit);
-        this.steps = new AttemptSteps(claimed, this, tasks, codec);
+        this.steps = new AttemptSteps(claimed, this, claims, codec);
         this.codec = codec;
     }
 

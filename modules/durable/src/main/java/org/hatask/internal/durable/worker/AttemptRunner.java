@@ -67,6 +67,7 @@ public final class AttemptRunner {
     private final Listener listener;
     private final OutcomeRules rules;
     private final ChangeWriter changeWriter;
+    private final ClaimChecks claimChecks;
     private final Consumer<TaskChange> onStored;
     private final LongAdder supersededOutcomes = new LongAdder();
     private final FailuresAfterCommit failuresAfterCommit = new FailuresAfterCommit(Clock.systemUTC());
@@ -112,6 +113,7 @@ public final class AttemptRunner {
         this.nanoTime = nanoTime;
         this.listener = listener;
         this.rules = new OutcomeRules(store, dependencies, stopReason::get);
+        this.claimChecks = new ClaimChecks(store);
         this.onStored = writer.onStored();
         this.changeWriter = new ChangeWriter(writer, claimedTasks::expectsMoreOutcomes, "ha-durable-writer");
     }
@@ -205,7 +207,8 @@ public final class AttemptRunner {
             finish(claimed, this::releaseNow);
             return;
         }
-        AttemptJournal journal = new AttemptJournal(claimed, changeWriter, store, codec, rules, failuresAfterCommit);
+        AttemptJournal journal = new AttemptJournal(
+                claimed, changeWriter, store.journal(), claimChecks, codec, rules, failuresAfterCommit);
         CompletableFuture<Outcome> outcome;
         try {
             outcome = executor.submit(attempt, () -> readArguments(task, record), journal);

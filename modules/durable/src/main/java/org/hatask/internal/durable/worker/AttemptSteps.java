@@ -4,14 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.Checkpoint;
-import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.transaction.AttemptTransactions;
@@ -32,7 +29,7 @@ final class AttemptSteps {
     private final ClaimedTask claimed;
     private final AttemptJournal journal;
     private final AttemptTransactions transactions;
-    private final TaskStore store;
+    private final ClaimChecks claims;
     private final TaskCodec codec;
 
     /**
@@ -49,12 +46,11 @@ final class AttemptSteps {
     /** The name of the thread's innermost running step, and the names of the steps that have returned inside that step. */
     private final ThreadLocal<@Nullable List<String>> running = new ThreadLocal<>();
 
-    AttemptSteps(ClaimedTask claimed, AttemptJournal journal, TaskStore store, TaskCodec codec) {
-
+    AttemptSteps(ClaimedTask claimed, AttemptJournal journal, ClaimChecks claims, TaskCodec codec) {
         this.claimed = claimed;
         this.journal = journal;
         this.transactions = journal.transactions();
-        this.store = store;
+        this.claims = claims;
         this.codec = codec;
     }
 
@@ -175,8 +171,7 @@ final class AttemptSteps {
     }
 
     boolean holdsClaim() {
-        TaskRecord claim = claimed.record();
-        return store.summaries(Set.of(claim.id())).stream().anyMatch(stored -> stored.hasClaimOf(claim));
+        return claims.isHeld(claimed.record());
     }
 
     private @Nullable Object read(String name, Class<?> type, String json) {
