@@ -5,6 +5,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.hatask.StoreUnavailableException;
@@ -126,7 +127,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
         return switch (method.getName()) {
             case "now" -> Instant.now();
             case "renew" -> RenewalResult.RENEWED;
-            case "checkpointNo" -> 0L;
+            case "checkpointNumbers" -> Map.of();
             case "succeed" -> Set.of();
             case "find", "summaries", "change", "claim", "write" ->
                 method.getReturnType() == List.class ? List.of() : Optional.empty();

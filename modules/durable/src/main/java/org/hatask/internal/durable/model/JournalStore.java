@@ -2,6 +2,7 @@ package org.hatask.internal.durable.model;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ public interface JournalStore {
 
     /**
      * Writes the entries whose claim still exists, and returns them. Skips the checkpoint of a task whose row is locked. Never joins a
-     * transaction of the application.
+     * transaction of the application. Ignores all but the last entry of a task and kind.
      */
     List<Entry> write(List<Entry> entries);
 
@@ -41,8 +42,8 @@ public interface JournalStore {
      */
     Optional<Entry> checkpoint(TaskRecord task);
 
-    /** Returns the {@linkplain TaskTransaction#saveCheckpoint number} of the committed checkpoint, or 0 if the task has none. */
-    long checkpointNo(String taskId);
+    /** Returns the {@linkplain TaskTransaction#saveCheckpoint numbers} of the committed checkpoints of 1 to 512 tasks, by their ids. */
+    Map<String, Long> checkpointNumbers(List<String> taskIds);
 
     boolean hasCheckpoint(String taskId);
 

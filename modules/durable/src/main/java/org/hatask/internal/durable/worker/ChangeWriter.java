@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
@@ -232,9 +233,7 @@ final class ChangeWriter implements AutoCloseable {
     /** @param chunk loses the changes that are written */
     private void write(Map<String, PendingChange> chunk) {
         try {
-            chunk.values().stream()
-                    .filter(change -> change.entry == null)
-                    .forEach(change -> verifyCheckpoint(change.claimed));
+            verifyCheckpoints(chunk);
             List<TaskChange> successes = chunk.values().stream()
                     .filter(change -> change.entry == null && change.sent == null && change.claimed.isHeld())
                     .map(change -> new TaskChange(change.claimed.record(), change.applyTo(change.claimed.record())))
@@ -265,12 +264,20 @@ final class ChangeWriter implements AutoCloseable {
         }
     }
 
-    /** Detects that committed work of the attempt is lost, so that its outcome must not count. */
-    private void verifyCheckpoint(ClaimedTask claimed) {
-        long committed = claimed.checkpointNo();
-        if (committed > 0 && store.journal().checkpointNo(claimed.record().id()) < committed) {
-            claimed.markCheckpointLost();
-        }
+    /** Detects that committed work of an attempt is lost, so that its outcome must not count. */
+    private void verifyCheckpoints(Map<String, PendingChange> chunk) {
+        // These numbers are read first, because a method that ignores its timeout can commit further checkpoints.
+        Map<String, Long> committed = chunk.values().stream()
+                .filter(change -> change.entry == null && change.claimed.checkpointNo() > 0)
+                .collect(Collectors.toMap(
+                        change -> change.claimed.record().id(), change -> change.claimed.checkpointNo()));
+        Map<String, Long> stored =
+                committed.isEmpty() ? Map.of() : store.journal().checkpointNumbers(List.copyOf(committed.keySet()));
+        committed.forEach((id, number) -> {
+            if (stored.getOrDefault(id, 0L) < number) {
+                Objects.requireNonNull(chunk.get(id)).claimed.markCheckpointLost();
+            }
+        });
     }
 
     private void writeEntries(Map<String, PendingChange> chunk) {

@@ -5,14 +5,20 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Stream;
+import org.hatask.internal.durable.model.JournalStore.Entry;
+import org.hatask.internal.durable.model.JournalStore.Kind;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.EncryptedColumns;
 import org.hatask.internal.jdbc.statements.Sql;
+import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.hatask.internal.jdbc.tasks.BatchTable;
 import org.hatask.internal.jdbc.tasks.JournalTables;
 import org.hatask.internal.jdbc.tasks.WriteStrategy;
@@ -55,15 +61,41 @@ final class PostgreSqlWrites implements WriteStrategy {
     /**
      * Has the settings of {@link PostgreSqlDialect#inTaskTransaction}, but applies two of them in {@code RETURNING}, which saves two
      * statements for each task. Without a result, the transaction has locked no task, and rolls back.
+     *
+     * <p>The result must have a fixed size. From the sixth execution, the driver sends a statement in a round trip of its own if it returns
+     * text and has a parameter without a type, such as a time that is null.
      */
     private static final Sql SUCCEED_IN_TASK_TRANSACTION = new Sql(d -> """
             SET LOCAL enable_seqscan = off;
             WITH ended AS (%s RETURNING *) INSERT INTO {history} ({columns}) SELECT %s FROM ended t
-            RETURNING %s
+            RETURNING CONCAT(%s) <> ''
             """.formatted(
                     JdbcTaskTransaction.DELETE.in(d),
                     succeededRow(":"),
                     d.withIdleLimit("set_config('enable_seqscan', NULL, TRUE)", JdbcTaskTransaction.IDLE_SECONDS)));
+
+    /** Turns the array parameters into the rows of the entries whose claims still hold. The argument is the lock on their tasks. */
+    private static final String WITH_HELD_ENTRIES = """
+            WITH held AS (
+                SELECT s.* FROM unnest((SELECT CAST(:ids AS text[])), (SELECT CAST(:claims AS int8[])), (SELECT CAST(:nodes AS text[])),
+                                       (SELECT CAST(:contents AS text[])), (SELECT CAST(:children AS int4[])))
+                                s (id, claim_no, node, content, children), LATERAL (
+                    SELECT FROM {tasks}
+                    WHERE id = s.id AND CASE WHEN claim_no = s.claim_no AND last_node_id = s.node
+                        AND state = 'RUNNING' THEN TRUE ELSE FALSE END LIMIT 1 %s) t)
+            """;
+
+    private static final String SAVE_CHECKPOINTS = WITH_HELD_ENTRIES.formatted("FOR UPDATE SKIP LOCKED") + """
+            INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key)
+            SELECT {cluster}, id, content, children, :encryption_key FROM held
+            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content, children = EXCLUDED.children, encryption_key = EXCLUDED.encryption_key
+            RETURNING id
+            """;
+
+    private static final String SAVE_PROGRESS = WITH_HELD_ENTRIES.formatted("") + """
+            INSERT INTO {progress} (cluster, id, content) SELECT {cluster}, id, content FROM held
+            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content RETURNING id
+            """;
 
     /** A separate read would make SERIALIZABLE transactions conflict. */
     private static final Sql SAVE_NUMBERED = new Sql(d -> JournalTables.SAVE_CHECKPOINT.in(d)
@@ -84,8 +116,31 @@ final class PostgreSqlWrites implements WriteStrategy {
     }
 
     @Override
-    public boolean succeedsInOneStatement() {
-        return true;
+    public <T> T run(TaskStoreConnections connections, SqlCallback<SqlSession, T> write) {
+        return connections.runReadCommitted(write);
+    }
+
+    @Override
+    public List<Entry> saveEntries(
+            SqlSession session, Kind kind, List<Entry> entries, Function<Entry, Map<String, ?>> toRow)
+            throws SQLException {
+        List<TaskRecord> tasks = entries.stream().map(Entry::task).toList();
+        List<Map<String, ?>> rows = entries.stream().map(toRow).toList();
+        Map<String, ?> parameters = Map.of(
+                "ids", tasks.stream().map(TaskRecord::id).toArray(String[]::new),
+                "claims", tasks.stream().map(TaskRecord::claimNo).toArray(Long[]::new),
+                "nodes", tasks.stream().map(TaskRecord::lastNode).toArray(String[]::new),
+                "contents",
+                        rows.stream()
+                                .map(row -> String.valueOf(row.get("content")))
+                                .toArray(String[]::new),
+                "children", entries.stream().map(Entry::children).toArray(Integer[]::new),
+                "encryption_key", Objects.requireNonNull(rows.get(0).get("encryption_key")));
+        String sql = kind == Kind.CHECKPOINT ? SAVE_CHECKPOINTS : SAVE_PROGRESS;
+        Set<String> saved = Set.copyOf(session.query(sql, parameters, row -> row.getString("id")));
+        return entries.stream()
+                .filter(entry -> saved.contains(entry.task().id()))
+                .toList();
     }
 
     @Override

@@ -13,7 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.JournalStore;
@@ -49,6 +51,8 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
             "{cluster}, :id, :content, :children, :encryption_key"));
     static final String RAISE_NUMBER = "UPDATE {checkpoints} SET checkpoint_no = checkpoint_no + 1 WHERE id = :id";
     static final String SELECT_NUMBER = "SELECT checkpoint_no FROM {checkpoints} WHERE id = :id";
+    private static final Sql SELECT_NUMBERS =
+            new Sql(d -> "SELECT id, checkpoint_no FROM {checkpoints} WHERE " + d.hasId());
 
     private static final Sql SAVE_PROGRESS =
             new Sql(d -> d.upsert("{progress}", "id", "cluster, id, content", "{cluster}, :id, :content"));
@@ -71,34 +75,33 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
 
     @Override
     public List<Entry> write(List<Entry> entries) {
-        return connections.runInTransaction(session -> {
-            List<Entry> held = new ArrayList<>();
+        WriteStrategy writes = WriteStrategy.of(connections.dialect());
+        return writes.run(connections, session -> {
+            List<Entry> written = new ArrayList<>();
             for (Kind kind : Kind.values()) {
-                for (List<Entry> part : SqlSession.partition(
-                        entries.stream().filter(entry -> entry.kind() == kind).toList())) {
-                    // Progress takes no lock, so that it never waits for the commit of its task.
-                    String query =
-                            kind == Kind.CHECKPOINT ? LOCK_CLAIMS.in(session) + " SKIP LOCKED" : CLAIMS.in(session);
-                    List<TaskRecord> tasks = part.stream().map(Entry::task).toList();
-                    Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
-                    part.stream().filter(entry -> isHeld.test(entry.task())).forEach(held::add);
+                // One statement can change a row only once.
+                Map<String, Entry> latest = new TreeMap<>();
+                entries.stream()
+                        .filter(entry -> entry.kind() == kind)
+                        .forEach(entry -> latest.put(entry.task().id(), entry));
+                for (List<Entry> part : SqlSession.partition(List.copyOf(latest.values()))) {
+                    written.addAll(writes.saveEntries(session, kind, part, this::parameters));
                 }
-                save(session, kind, held);
             }
-            return held;
+            return written;
         });
     }
 
-    /** Writes the last entry of this kind for each task. A driver may merge a batch into one statement, which changes a row only once. */
-    private void save(SqlSession session, Kind kind, List<Entry> entries) throws SQLException {
-        Map<String, Entry> latest = new TreeMap<>();
-        entries.stream()
-                .filter(entry -> entry.kind() == kind)
-                .forEach(entry -> latest.put(entry.task().id(), entry));
-        session.batch(
-                (kind == Kind.CHECKPOINT ? SAVE_CHECKPOINT : SAVE_PROGRESS).in(session),
-                latest.values(),
-                this::parameters);
+    static List<Entry> saveInSeveralStatements(
+            SqlSession session, Kind kind, List<Entry> entries, Function<Entry, Map<String, ?>> toRow)
+            throws SQLException {
+        String query = kind == Kind.CHECKPOINT ? LOCK_CLAIMS.in(session) + " SKIP LOCKED" : CLAIMS.in(session);
+        List<TaskRecord> tasks = entries.stream().map(Entry::task).toList();
+        Predicate<TaskRecord> isHeld = TaskUpdates.readClaims(session, query, tasks);
+        List<Entry> held =
+                entries.stream().filter(entry -> isHeld.test(entry.task())).toList();
+        session.batch((kind == Kind.CHECKPOINT ? SAVE_CHECKPOINT : SAVE_PROGRESS).in(session), held, toRow);
+        return held;
     }
 
     @Override
@@ -113,8 +116,14 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     }
 
     @Override
-    public long checkpointNo(String taskId) {
-        return connections.queryLong(SELECT_NUMBER, Map.of("id", taskId));
+    public Map<String, Long> checkpointNumbers(List<String> taskIds) {
+        return connections
+                .query(
+                        SELECT_NUMBERS.in(connections),
+                        Map.of("ids", taskIds),
+                        row -> Map.entry(row.getString(1), row.getLong(2)))
+                .stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
     private Map<String, ?> parameters(Entry entry) {

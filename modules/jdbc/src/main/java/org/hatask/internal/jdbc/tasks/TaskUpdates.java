@@ -63,11 +63,7 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         WriteStrategy writes = WriteStrategy.of(connections.dialect());
         SqlCallback<SqlSession, Set<String>> succeed =
                 session -> writes.succeed(session, tasks, connections.encryptedColumns());
-        return withoutDuplicates(
-                ids(tasks),
-                () -> writes.succeedsInOneStatement()
-                        ? connections.runReadCommitted(succeed)
-                        : connections.runInTransaction(succeed));
+        return withoutDuplicates(ids(tasks), () -> writes.run(connections, succeed));
     }
 
     static Set<String> succeedInSeveralStatements(

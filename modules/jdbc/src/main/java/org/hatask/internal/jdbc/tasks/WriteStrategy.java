@@ -4,12 +4,17 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
+import org.hatask.internal.durable.model.JournalStore.Entry;
+import org.hatask.internal.durable.model.JournalStore.Kind;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.Dialect;
+import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlStates;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.EncryptedColumns;
+import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.hatask.internal.jdbc.transaction.JdbcTaskTransaction;
 
 /** Runs the frequent writes of the task store. The defaults use standard SQL, and so take several statements. */
@@ -49,9 +54,19 @@ public interface WriteStrategy {
         }
     }
 
-    /** Returns whether {@link #succeed} needs no transaction. */
-    default boolean succeedsInOneStatement() {
-        return false;
+    /** Runs {@link #succeed} or {@link #saveEntries}, in a transaction if they need one. */
+    default <T> T run(TaskStoreConnections connections, SqlCallback<SqlSession, T> write) {
+        return connections.runInTransaction(write);
+    }
+
+    /**
+     * Saves the entries whose claims still hold, and returns them. A checkpoint locks the row of its task, and is skipped if that row is
+     * locked. Progress takes no lock, so that it never waits for the commit of its task.
+     */
+    default List<Entry> saveEntries(
+            SqlSession session, Kind kind, List<Entry> entries, Function<Entry, Map<String, ?>> toRow)
+            throws SQLException {
+        return JournalTables.saveInSeveralStatements(session, kind, entries, toRow);
     }
 
     /** Moves the tasks whose claims still hold to the history, and returns their ids. Skips locked rows. */

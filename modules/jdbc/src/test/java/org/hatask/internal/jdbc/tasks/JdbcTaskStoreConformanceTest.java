@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TimeZone;
@@ -698,6 +699,33 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             inOtherThread(() -> change(Transitions.markSucceeded(running, newest.now(), "1")));
         });
         assertThat(pending(newest)).extracting(TaskRecord::arguments).containsExactly("2");
+    }
+
+    @Test
+    void entriesNeedTheirClaimAndOnlyACheckpointSkipsALockedTask() {
+        register("w.1");
+        newest.submit(Stream.generate(() -> task("mail").build(newest)).limit(3).toList());
+        List<TaskRecord> tasks = newest.claim(request("w.1", ALL, 3));
+        List<String> ids = tasks.stream().map(TaskRecord::id).toList();
+        String text = "{\"a\\b\", NULL}";
+        List<JournalStore.Entry> checkpoints =
+                tasks.stream().map(task -> checkpoint(task, text)).toList();
+        List<JournalStore.Entry> progress = tasks.stream()
+                .map(task -> new JournalStore.Entry(task, JournalStore.Kind.PROGRESS, text, 0))
+                .toList();
+        JournalStore journal = newest.journal();
+        jdbc.update("UPDATE ha_task SET last_node_id = 'other' WHERE id = ?", ids.get(2));
+
+        transaction.executeWithoutResult(status -> {
+            jdbc.queryForList("SELECT id FROM ha_task WHERE id = ? FOR UPDATE", ids.get(1));
+
+            assertThat(journal.write(checkpoints)).containsOnly(checkpoints.get(0));
+            assertThat(journal.write(progress)).containsOnly(progress.get(0), progress.get(1));
+        });
+
+        assertThat(journal.checkpointNumbers(ids)).isEqualTo(Map.of(ids.get(0), 1L));
+        assertThat(journal.checkpoint(tasks.get(0))).contains(checkpoints.get(0));
+        assertThat(journal.withProgress(tasks)).extracting(TaskRecord::progress).containsExactly(text, text, null);
     }
 
     @Test

@@ -8,7 +8,9 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
@@ -16,6 +18,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.awaitility.Awaitility;
@@ -23,6 +27,7 @@ import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
@@ -44,8 +49,10 @@ import org.hatask.support.jdbc.NeedsDatabase;
 import org.hatask.support.jdbc.ReadOnlySessions;
 import org.junit.jupiter.api.Test;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @NeedsDatabase(DatabaseKind.POSTGRESQL)
 @Extended
@@ -105,6 +112,48 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         assertThat(counted.list(new TaskQuery(null, Set.of(), null, 500))).hasSize(240);
         assertThat(counted.prune(Instant.EPOCH, 10)).isZero();
         assertThat(statements).as("counts, a list and the pruning").hasValueLessThan(40);
+    }
+
+    @Test
+    void theStatementsOfAnAttemptNeedOneRoundTripEachWithAWarmDriver() {
+        register("w.1");
+        try (DatabaseProxy proxy = new DatabaseProxy(server);
+                HikariDataSource remote = newPool(proxy.dataSource())) {
+            JdbcTaskStore store = open(remote, settings());
+            JournalStore journal = store.journal();
+            Map<String, Long> fewestTrips = new HashMap<>();
+            // The minimum leaves out occasional statements, such as the pool's check of a connection.
+            BiConsumer<String, BooleanSupplier> count = (name, work) -> {
+                long before = proxy.roundTrips();
+                assertThat(work.getAsBoolean()).as(name).isTrue();
+                fewestTrips.merge(name, proxy.roundTrips() - before, Math::min);
+            };
+            for (int round = 0; round < 20; round++) {
+                if (round == 15) {
+                    fewestTrips.clear(); // The driver has now prepared the statements on the server.
+                }
+                newest.submit(List.of(task("mail").build(newest), task("mail").build(newest)));
+                List<TaskRecord> tasks = new ArrayList<>();
+                count.accept("claim", () -> tasks.addAll(store.claim(request("w.1", ALL, 2))));
+                for (JournalStore.Kind kind : JournalStore.Kind.values()) {
+                    List<JournalStore.Entry> entries = tasks.stream()
+                            .map(task -> new JournalStore.Entry(task, kind, "1", 0))
+                            .toList();
+                    count.accept(kind.name(), () -> journal.write(entries).size() == 2);
+                }
+                TaskRecord task = tasks.get(0);
+                new TransactionTemplate(new DataSourceTransactionManager(remote)).executeWithoutResult(status -> {
+                    JournalStore.TaskTransaction own = journal.currentTransaction();
+                    count.accept("lock", () -> own.keepClaim(task));
+                    count.accept("numbered checkpoint", () -> own.saveCheckpoint(checkpoint(task, "2")) == 2);
+                    count.accept("success", () -> own.storeSuccess(Transitions.markSucceeded(task, newest.now(), "1")));
+                });
+            }
+
+            assertThat(fewestTrips.entrySet())
+                    .filteredOn(trips -> trips.getValue() != 1)
+                    .isEmpty();
+        }
     }
 
     @Test

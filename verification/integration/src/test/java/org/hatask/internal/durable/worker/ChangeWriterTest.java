@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.hatask.NodeLoss;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.mockito.AdditionalAnswers;
 import org.mockito.Mockito;
 
 @Timeout(60)
@@ -223,6 +225,15 @@ class ChangeWriterTest {
     @Test
     void changesThatArriveDuringAWriteFormOneBatch() throws Exception {
         TaskStore observed = Mockito.spy(store);
+        JournalStore journal = Mockito.mock(JournalStore.class, AdditionalAnswers.delegatesTo(store.journal()));
+        Mockito.doReturn(journal).when(observed).journal();
+        List<ClaimedTask> tasks =
+                IntStream.range(0, 50).mapToObj(i -> claimed("t" + i)).toList();
+        for (ClaimedTask task : tasks.subList(1, 50)) {
+            get(checkpoint(task, "1"));
+        }
+        tasks.forEach(task -> task.onCheckpointCommitted(1));
+        tasks.get(1).onCheckpointCommitted(2);
         CompletableFuture<Void> writing = new CompletableFuture<>();
         CompletableFuture<Void> proceed = new CompletableFuture<>();
         try (ChangeWriter batching = new ChangeWriter(EngineInternals.writer(observed), () -> false, "batching")) {
@@ -232,14 +243,16 @@ class ChangeWriterTest {
                 return record;
             });
             writing.join();
-            for (int i = 0; i < 50; i++) {
-                batching.change(claimed("t" + i), record -> Transitions.markSucceeded(record, store.now(), "1"));
+            for (ClaimedTask task : tasks) {
+                batching.change(task, record -> Transitions.markSucceeded(record, store.now(), "1"));
             }
             proceed.complete(null);
 
             assertThat(batching.close(Duration.ofSeconds(20))).isTrue();
         }
         Mockito.verify(observed).succeed(Mockito.argThat((List<TaskRecord> batch) -> batch.size() == 50));
+        Mockito.verify(journal, Mockito.only()).checkpointNumbers(Mockito.any());
+        assertThat(tasks).filteredOn(ClaimedTask::hasLostCheckpoint).isEqualTo(tasks.subList(0, 2));
     }
 
     @Test
