@@ -102,6 +102,11 @@ public interface Dialect {
         setTimeout(statement, seconds);
     }
 
+    /** Returns one statement that replaces a batch of this many rows, and takes their parameters in turn; null to run the batch. */
+    default @Nullable String mergeBatch(String sql, int rows) {
+        return null;
+    }
+
     /** Makes the server limit the remaining statements of an application's transaction, if it would not notice a closed socket. */
     default void limitStatements(SqlSession session, Duration timeout) throws SQLException {}
 

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -41,6 +42,12 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
 
     /** The largest size of a list parameter. */
     public static final int MAX_LIST = 512;
+
+    /**
+     * The maximum length of the texts in a statement with several rows, in characters. After encoding and encryption, that is about
+     * one megabyte at most, and far below the default {@code max_allowed_packet} of MySQL and MariaDB.
+     */
+    private static final int MAX_STATEMENT_LENGTH = 250_000;
 
     public Dialect dialect() {
         return templates.dialect();
@@ -75,19 +82,23 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
     }
 
     /**
-     * Inserts the rows with one statement. Unlike a {@link #batch}, this has a timeout on every database, and needs no option of the driver.
+     * Inserts the rows with one statement. Unlike a {@link #batch}, this is atomic without a transaction.
      *
      * @param insertInto the template up to the end of its columns
      * @param values the template for one row, in parentheses. No parameter may be a list
      */
     public void insertRows(String insertInto, String values, List<Map<String, Object>> rows) throws SQLException {
         String allValues = String.join(", ", Collections.nCopies(rows.size(), templates.sql(values)));
-        try (PreparedStatement statement =
-                connection.prepareStatement(templates.sql(insertInto) + " VALUES " + allValues)) {
+        runWithAllRows(templates.sql(insertInto) + " VALUES " + allValues, values, rows);
+    }
+
+    /** Runs SQL that has the parameters of the template once for each row. */
+    private void runWithAllRows(String sql, String template, List<? extends Map<String, ?>> rows) throws SQLException {
+        try (PreparedStatement statement = connection.prepareStatement(sql)) {
             setTimeout(statement);
             int index = 1;
-            for (Map<String, Object> row : rows) {
-                index = bind(statement, index, templates.parsed(values), new MapSqlParameterSource(row));
+            for (Map<String, ?> row : rows) {
+                index = bind(statement, index, templates.parsed(template), new MapSqlParameterSource(row));
             }
             statement.executeUpdate();
         }
@@ -159,20 +170,35 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
         return !dialect().skipDuplicate("id").isEmpty();
     }
 
-    /** Runs a statement for each item, in one batch. No parameter may be a list. */
+    /** Runs a statement for each item, in batches that the dialect may {@linkplain Dialect#mergeBatch merge}. No parameter may be a list. */
     public <T> void batch(String template, Collection<T> items, Function<T, Map<String, ?>> parameters)
             throws SQLException {
-        if (items.isEmpty()) {
-            return;
+        for (List<Map<String, ?>> rows :
+                perStatement(items.stream().map(parameters).toList(), SqlSession::textLength)) {
+            String merged = rows.size() > 1 ? dialect().mergeBatch(templates.sql(template), rows.size()) : null;
+            if (merged != null) {
+                runWithAllRows(merged, template, rows);
+            } else {
+                runBatch(template, rows);
+            }
         }
+    }
+
+    private static long textLength(Map<String, ?> row) {
+        return row.values().stream()
+                .mapToLong(value -> value instanceof String text ? text.length() : 0)
+                .sum();
+    }
+
+    private void runBatch(String template, List<Map<String, ?>> rows) throws SQLException {
         String sql = templates.sql(template);
         try (PreparedStatement statement = connection.prepareStatement(sql)) {
             if (timeoutSeconds > 0) {
                 dialect().setBatchTimeout(statement, timeoutSeconds);
             }
             setPlanCaching(statement, sql);
-            for (T item : items) {
-                bind(statement, 1, templates.parsed(template), new MapSqlParameterSource(parameters.apply(item)));
+            for (Map<String, ?> row : rows) {
+                bind(statement, 1, templates.parsed(template), new MapSqlParameterSource(row));
                 statement.addBatch();
             }
             statement.executeBatch();
@@ -225,6 +251,27 @@ public record SqlSession(Connection connection, SqlTemplates templates, int time
             parts.add(values.subList(from, Math.min(values.size(), from + MAX_LIST)));
         }
         return parts;
+    }
+
+    /** Divides items into the rows of each statement. A very long item has a statement of its own. */
+    public static <T> List<List<T>> perStatement(List<T> items, ToLongFunction<T> textLength) {
+        if (items.size() == 1) {
+            return List.of(items);
+        }
+        List<List<T>> statements = new ArrayList<>();
+        List<T> rows = new ArrayList<>();
+        long length = 0;
+        for (T item : items) {
+            long added = textLength.applyAsLong(item);
+            if (statements.isEmpty() || rows.size() == MAX_LIST || length + added > MAX_STATEMENT_LENGTH) {
+                rows = new ArrayList<>();
+                statements.add(rows);
+                length = 0;
+            }
+            rows.add(item);
+            length += added;
+        }
+        return statements;
     }
 
     /**

@@ -9,6 +9,7 @@ import java.sql.Statement;
 import java.sql.Types;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +45,10 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
     /** The classes are named, because the drivers are optional. */
     private static final Set<String> PACKET_EXCEPTIONS = Set.of(
             "com.mysql.cj.jdbc.exceptions.PacketTooBigException", "org.mariadb.jdbc.export.MaxAllowedPacketException");
+
+    /** The groups are the text before the values of the row, those values, and the text after them. */
+    private static final Pattern INSERT =
+            Pattern.compile("((?:INSERT|REPLACE) .+? VALUES )(.+?)( ON DUPLICATE KEY .+|)");
 
     private static final int ER_NO_SUCH_THREAD = 1094;
 
@@ -153,6 +158,15 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
     /** Does nothing. MariaDB's driver sends a timeout as a prefix of the statement, which its bulk protocol rejects. */
     @Override
     public void setBatchTimeout(Statement statement, int seconds) {}
+
+    /** Merges inserts, because by default MySQL's driver needs a round trip for each row of a batch. */
+    @Override
+    public @Nullable String mergeBatch(String sql, int rows) {
+        Matcher insert = INSERT.matcher(sql);
+        return insert.matches() && !insert.group(3).contains("?")
+                ? insert.group(1) + String.join(", ", Collections.nCopies(rows, insert.group(2))) + insert.group(3)
+                : null;
+    }
 
     @Override
     public String timeLiteral(String utcText) {

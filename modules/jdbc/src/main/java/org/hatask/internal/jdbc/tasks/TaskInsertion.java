@@ -33,12 +33,6 @@ final class TaskInsertion {
      */
     static final int MAX_ATTEMPTS = 3;
 
-    /**
-     * The maximum length of the texts in a statement with several rows, in characters. After encoding and encryption, that is about
-     * one megabyte at most, and far below the default {@code max_allowed_packet} of MySQL and MariaDB.
-     */
-    private static final int MAX_STATEMENT_LENGTH = 250_000;
-
     static final String INSERT_KEY = """
             INSERT INTO {keys} (cluster, task, idempotency_key, id) VALUES ({cluster}, :task, :key, :id)
             {skipDuplicate cluster, task, idempotency_key}
@@ -75,7 +69,7 @@ final class TaskInsertion {
     boolean isOneStatement() {
         return firstByIdempotencyKey.isEmpty()
                 && tasks.stream().noneMatch(task -> Lane.hasKey(task.flow()))
-                && perStatement(tasks).size() == 1;
+                && SqlSession.perStatement(tasks, Column::textLength).size() == 1;
     }
 
     /** Returns the stored task for each submitted task: the task itself, or the earlier task with its idempotency key. */
@@ -123,7 +117,7 @@ final class TaskInsertion {
             List<TaskRecord> tasks,
             Function<TaskRecord, Map<String, Object>> values)
             throws SQLException {
-        for (List<TaskRecord> part : perStatement(tasks)) {
+        for (List<TaskRecord> part : SqlSession.perStatement(tasks, Column::textLength)) {
             List<Map<String, Object>> rows = part.stream().map(values).toList();
             List<Column> used = Column.usedBy(columns, rows);
             String insertInto = "INSERT INTO " + table + " (cluster, " + Column.join(used, Column::name) + ")";
@@ -133,27 +127,6 @@ final class TaskInsertion {
                 WriteStrategy.of(session.dialect()).insertRows(session, insertInto, used, rows);
             }
         }
-    }
-
-    /** Divides the tasks into the rows of each statement. A very long task has a statement of its own. */
-    private static List<List<TaskRecord>> perStatement(List<TaskRecord> tasks) {
-        if (tasks.size() == 1) {
-            return List.of(tasks);
-        }
-        List<List<TaskRecord>> statements = new ArrayList<>();
-        List<TaskRecord> rows = new ArrayList<>();
-        long length = 0;
-        for (TaskRecord task : tasks) {
-            long added = Column.textLength(task);
-            if (statements.isEmpty() || rows.size() == SqlSession.MAX_LIST || length + added > MAX_STATEMENT_LENGTH) {
-                rows = new ArrayList<>();
-                statements.add(rows);
-                length = 0;
-            }
-            rows.add(task);
-            length += added;
-        }
-        return statements;
     }
 
     static String valuesOf(List<Column> columns) {
