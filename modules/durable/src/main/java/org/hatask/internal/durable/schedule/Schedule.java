@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.hatask.Misfire;
 import org.hatask.TaskState;
 import org.hatask.Timing;
@@ -95,6 +96,16 @@ public record Schedule(
 
     boolean isActive() {
         return movedTo == null && endedAt == null;
+    }
+
+    /** Returns whether a schedule of {@link org.hatask.HaSchedules} was removed, and has no run left. */
+    boolean isDeletable() {
+        return !identity.isDeclared() && !isActive() && run == null;
+    }
+
+    /** Returns the ids of the current run and of the unresolved failure, as far as they exist. */
+    Stream<String> runIds() {
+        return Stream.concat(Stream.ofNullable(run).map(CurrentRun::id), Stream.ofNullable(history.failedRunId()));
     }
 
     boolean hasRun(RunKind kind) {

@@ -82,11 +82,9 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     }
 
     private void poll() {
-        for (Schedule.Identity identity : List.copyOf(finished)) {
-            finished.remove(identity);
-            scheduler.tryAdvance(identity);
-        }
-        Duration pause = scheduler.poll();
+        List<Schedule.Identity> collected = List.copyOf(finished);
+        collected.forEach(finished::remove);
+        Duration pause = scheduler.poll(collected);
         if (scheduler.hasFoundSchedules()) {
             jobs.runNextAfter(Job.SUBMIT_SCHEDULED_RUNS, pause);
         }
@@ -123,7 +121,18 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     @Override
     public void onChanged(TaskRecord task) {
         if (task.schedule() != null && !task.state().isOpen()) {
-            finished.add(new Schedule.Identity(task.task(), task.schedule().scheduleId()));
+            Schedule.Identity identity =
+                    new Schedule.Identity(task.task(), task.schedule().scheduleId());
+            finished.add(identity);
+            jobs.schedule(
+                    JobThread.SCHEDULES,
+                    () -> pollUnlessAdvanced(identity),
+                    scheduler.collectionTime().toNanos());
+        }
+    }
+
+    private void pollUnlessAdvanced(Schedule.Identity identity) {
+        if (finished.contains(identity)) {
             pollSoon();
         }
     }

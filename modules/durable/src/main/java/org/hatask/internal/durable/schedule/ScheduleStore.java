@@ -16,6 +16,9 @@ public interface ScheduleStore {
     /** Limits how many references are followed, because corrupt rows may form a cycle. */
     int MAX_REFERENCES = 16;
 
+    /** The new content of a schedule, with the writes of tasks that must commit together with it. */
+    record Change(Schedule schedule, List<TaskRecord> newTasks, List<TaskChange> changedTasks) {}
+
     /** Inserts the schedule unless its identity exists. Joins a transaction as {@link TaskStore#submit} does. */
     void insert(Schedule schedule);
 
@@ -30,10 +33,21 @@ public interface ScheduleStore {
         return update(List.of(schedules), List.of(), List.of());
     }
 
+    /**
+     * Writes the changes of a page of different schedules in one transaction. Leaves out a change if its schedule or one of its tasks has
+     * changed or is locked.
+     *
+     * @return the changes that were written
+     */
+    List<Change> updatePage(List<Change> changes);
+
     /** Deletes the schedule unless it has another version in the store. */
     void delete(Schedule schedule);
 
     Optional<Schedule> find(Schedule.Identity identity);
+
+    /** Finds a page of schedules with one read. Leaves out references and schedules with large arguments, which need {@link #resolve}. */
+    List<Schedule> findPage(List<Schedule.Identity> identities);
 
     /** Finds a schedule, and follows the references of a renamed task. */
     default Optional<Schedule> resolve(Schedule.Identity identity) {

@@ -3,10 +3,13 @@ package org.hatask.internal.durable.schedule;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -14,11 +17,13 @@ import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.schedule.ScheduleStore.Change;
 import org.hatask.internal.durable.worker.Job;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +32,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Submits the run of each due schedule, and advances the schedule when that task has finished. Every node does this. A run is inserted in
- * the transaction that stores its id in the schedule, so the version check lets only one node submit it.
+ * the transaction that stores its id in the schedule, so the version check lets only one node submit it. The changes of a
+ * page of schedules share their reads and one transaction.
  *
  * <p>One thread calls {@link #poll} and owns its position. The other methods are thread-safe.
  */
@@ -42,6 +48,8 @@ final class Scheduler {
 
     private static final int PAGE_SIZE = 100;
 
+    private static final Duration COLLECTION_TIME_PER_RUN = Duration.ofMillis(2);
+
     final MissedRuns missedRuns;
 
     private final TaskStore tasks;
@@ -50,6 +58,7 @@ final class Scheduler {
     private final DeclaredSchedules declared;
     private String lastRunId = "";
     private boolean hasFoundSchedules;
+    private volatile int runsInLastPoll;
 
     Scheduler(TaskStore tasks, SchedulingNode node, DeclaredSchedules declared) {
         this.tasks = tasks;
@@ -63,35 +72,48 @@ final class Scheduler {
      * Submits a page of due runs. Also checks a page of unfinished runs, because a node may die between the end of a run and the change of
      * its schedule.
      *
+     * @param finished the schedules whose runs this node has finished since the last poll
      * @return the time until the next poll
      */
-    Duration poll() {
+    Duration poll(Collection<Schedule.Identity> finished) {
         missedRuns.logSummaryIfDue(tasks.now());
         Instant nextPoll = tasks.now().plus(POLL_INTERVAL);
         Instant until = hasFoundSchedules ? nextPoll : tasks.now().plus(LOOK_AHEAD);
         List<Schedule> page = new ArrayList<>(store.poll(until, lastRunId, PAGE_SIZE));
-        hasFoundSchedules = !page.isEmpty();
+        hasFoundSchedules = !page.isEmpty() || !finished.isEmpty();
         List<String> runIds = page.stream()
                 .flatMap(schedule -> Stream.ofNullable(schedule.run()))
                 .map(Schedule.CurrentRun::id)
                 .toList();
         lastRunId = runIds.size() < PAGE_SIZE ? "" : Collections.max(runIds);
         Map<String, TaskRecord> runs = summaries(runIds);
+        runsInLastPoll = runIds.size();
         if (page.size() - runIds.size() >= PAGE_SIZE) {
             // Thousands of schedules may be due at once, and a @Scheduled method would miss its time behind them.
             store.declared().stream().filter(this::isDue).forEach(page::add);
         }
-        // All nodes read the same page, and share its work if they take different orders.
-        Collections.shuffle(page);
+        Set<Schedule.Identity> toAdvance = new LinkedHashSet<>();
         for (Schedule schedule : page) {
             Instant dueAt = schedule.dueAt();
             if (dueAt != null && dueAt.isAfter(tasks.now())) {
-                nextPoll = Collections.min(List.of(nextPoll, dueAt));
-            } else if (needsChange(schedule, runs) && tryAdvance(schedule.identity())) {
-                nextPoll = tasks.now();
+                nextPoll = StoredTimes.earlier(nextPoll, dueAt);
+            } else if (needsChange(schedule, runs)) {
+                toAdvance.add(schedule.identity());
             }
         }
+        toAdvance.addAll(finished);
+        // If another node was first with all changes, that node continues with the next page.
+        if (advanceInPages(List.copyOf(toAdvance))) {
+            nextPoll = page.stream().anyMatch(this::isDue)
+                    ? tasks.now()
+                    : StoredTimes.earlier(nextPoll, tasks.now().plus(collectionTime()));
+        }
         return Duration.between(tasks.now(), nextPoll);
+    }
+
+    /** Returns how long a finished run waits for others to share its transaction: not at all if it is alone, and less than 200 ms. */
+    Duration collectionTime() {
+        return COLLECTION_TIME_PER_RUN.multipliedBy(Math.max(0, runsInLastPoll - 1));
     }
 
     /** Returns whether the last poll has found a schedule that has a run or is due soon. */
@@ -112,31 +134,83 @@ final class Scheduler {
         return dueAt != null && !dueAt.isAfter(tasks.now()) && declared.allowsRun(schedule);
     }
 
-    /** Ends a finished run, and submits a due run. Returns false if the schedule still waits for its run, or has caused an error. */
-    boolean tryAdvance(Schedule.Identity identity) {
+    /** Ends the finished runs of the schedules, and submits their due runs. Returns whether this node has changed a schedule. */
+    private boolean advanceInPages(List<Schedule.Identity> identities) {
+        boolean changed = false;
+        Set<Schedule.Identity> leftOut = new LinkedHashSet<>(identities);
+        for (int from = 0; from < identities.size(); from += PAGE_SIZE) {
+            List<Schedule> page =
+                    store.findPage(identities.subList(from, Math.min(identities.size(), from + PAGE_SIZE)));
+            page.forEach(schedule -> leftOut.remove(schedule.identity()));
+            changed |= tryAdvance(page);
+        }
+        for (Schedule.Identity identity : leftOut) {
+            changed |= tryAdvance(store.resolve(identity).stream().toList());
+        }
+        return changed;
+    }
+
+    /** Tries each half of the page after an error, so that only the schedule that causes the error stays behind. */
+    private boolean tryAdvance(List<Schedule> page) {
         try {
-            Schedule schedule = settle(identity).orElse(null);
-            if (schedule != null && isDue(schedule)) {
-                submit(schedule, Schedule.RunKind.PLANNED, schedule.timetable().next());
-            }
-            return schedule == null || schedule.run() == null;
+            return !page.isEmpty() && advance(page);
         } catch (StoreUnavailableException | SchemaException e) {
             throw e;
         } catch (RuntimeException e) {
-            log.warn("Schedule {} could not be advanced, which is retried: {}", identity, e.toString());
-            return false;
+            if (page.size() == 1) {
+                log.warn(
+                        "Schedule {} could not be advanced, which is retried: {}",
+                        page.get(0).identity(),
+                        e.toString());
+                return false;
+            }
+            boolean changed = tryAdvance(page.subList(0, page.size() / 2));
+            return tryAdvance(page.subList(page.size() / 2, page.size())) || changed;
         }
+    }
+
+    private boolean advance(List<Schedule> page) {
+        Map<String, TaskRecord> runs = findRuns(page);
+        List<Change> written = store.updatePage(page.stream()
+                .flatMap(schedule -> nextChange(schedule, runs).stream())
+                .toList());
+        for (Change change : written) {
+            change.newTasks().stream().filter(TaskRecord::isWaiting).forEach(node.onChanged());
+            if (change.schedule().isDeletable()) {
+                settle(change.schedule().identity());
+            }
+        }
+        return !written.isEmpty();
+    }
+
+    /** Returns the change that ends a finished run, submits a due run, or does both. */
+    private Optional<Change> nextChange(Schedule stored, Map<String, TaskRecord> runs) {
+        Optional<Change> ended = endRun(stored, runs);
+        Schedule schedule = ended.map(Change::schedule).orElse(stored);
+        if (!isDue(schedule)) {
+            return ended;
+        }
+        TaskRecord run = newRun(schedule, schedule.timetable().next());
+        List<TaskRecord> newTasks = new ArrayList<>(ended.map(Change::newTasks).orElse(List.of()));
+        newTasks.add(run);
+        return Optional.of(new Change(
+                schedule.withRun(new Schedule.CurrentRun(run.id(), Schedule.RunKind.PLANNED)),
+                newTasks,
+                ended.map(Change::changedTasks).orElse(List.of())));
     }
 
     /** Reads a schedule, after ending its run if that has finished or is outdated. */
     Optional<Schedule> settle(Schedule.Identity identity) {
         Schedule schedule = store.resolve(identity).orElse(null);
-        if (schedule != null
-                && schedule.run() != null
-                && endRun(schedule, schedule.run().id())) {
+        Change ended = schedule == null
+                ? null
+                : endRun(schedule, findRuns(List.of(schedule))).orElse(null);
+        if (ended != null) {
+            // A version conflict needs no handling, because a later poll repeats the check.
+            store.update(List.of(ended.schedule()), ended.newTasks(), ended.changedTasks());
             schedule = store.resolve(identity).orElse(null);
         }
-        if (schedule != null && !identity.isDeclared() && !schedule.isActive() && schedule.run() == null) {
+        if (schedule != null && schedule.isDeletable()) {
             unresolvedFailure(schedule).ifPresent(failed -> tasks.change(failed.id(), this::resolve));
             store.delete(schedule);
             return Optional.empty();
@@ -144,40 +218,50 @@ final class Scheduler {
         return Optional.ofNullable(schedule);
     }
 
-    /** Returns false if the run continues. A version conflict needs no handling, because a later poll repeats the check. */
-    private boolean endRun(Schedule schedule, String runId) {
-        TaskRecord run = find(runId).orElse(null);
-        if (run != null && schedule.isOutdated(run)) {
-            store.update(
-                    List.of(schedule.withRun(null)),
-                    List.of(),
-                    List.of(new TaskChange(run, Transitions.supersede(run, tasks.now()))));
-        } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
-            return false;
-        } else if (run != null) {
-            finish(schedule, run, List.of());
-        } else {
-            failMissingRun(schedule, runId);
-        }
-        return true;
+    /** Reads the tasks that {@link #endRun} needs. */
+    private Map<String, TaskRecord> findRuns(List<Schedule> schedules) {
+        List<String> ids = schedules.stream()
+                .filter(schedule -> schedule.run() != null)
+                .flatMap(Schedule::runIds)
+                .toList();
+        return tasks.find(ids).stream().collect(Collectors.toMap(TaskRecord::id, run -> run));
     }
 
-    /** Stores a failed task in place of the run, so that the status reports the failure and an operator can retry the run. */
-    private void failMissingRun(Schedule schedule, String runId) {
+    /** Returns the change that ends the current run; empty if there is no run, or the run continues. */
+    private Optional<Change> endRun(Schedule schedule, Map<String, TaskRecord> runs) {
+        if (schedule.run() == null) {
+            return Optional.empty();
+        }
+        String runId = schedule.run().id();
+        TaskRecord run = runs.get(runId);
+        if (run != null && schedule.isOutdated(run)) {
+            TaskChange superseded = new TaskChange(run, Transitions.supersede(run, tasks.now()));
+            return Optional.of(new Change(schedule.withRun(null), List.of(), List.of(superseded)));
+        } else if (run != null ? run.state().isOpen() : store.isOpen(runId)) {
+            return Optional.empty();
+        }
+        return Optional.of(finish(schedule, run != null ? run : failMissingRun(schedule, runId), runs));
+    }
+
+    /** Returns a failed task to store in place of the run, so that the status reports the failure and an operator can retry the run. */
+    private TaskRecord failMissingRun(Schedule schedule, String runId) {
         String message =
                 "Run " + OneLine.of(runId) + " of schedule " + schedule.identity() + " was deleted or cannot be read.";
         log.error("{} The run counts as failed, and the schedule continues with its next time", message);
         Instant now = tasks.now();
         Instant time =
                 schedule.hasRun(Schedule.RunKind.PLANNED) ? schedule.timetable().next() : now;
-        TaskRecord failed = Transitions.failWithoutAttempt(
+        return Transitions.failWithoutAttempt(
                 newRun(schedule, time), now, new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null));
-        finish(schedule, failed, List.of(failed));
     }
 
-    /** Advances the schedule, and resolves the failure that the schedule no longer reports. */
-    private void finish(Schedule schedule, TaskRecord run, List<TaskRecord> newTasks) {
-        TaskRecord earlier = unresolvedFailure(schedule).orElse(null);
+    /** Returns the change that advances the schedule, and resolves the failure that the schedule no longer reports. */
+    private Change finish(Schedule schedule, TaskRecord run, Map<String, TaskRecord> stored) {
+        List<TaskRecord> newTasks = stored.containsKey(run.id()) ? List.of() : List.of(run);
+        TaskRecord earlier = Optional.ofNullable(schedule.history().failedRunId())
+                .map(stored::get)
+                .filter(Scheduler::isUnresolved)
+                .orElse(null);
         Schedule after = schedule.afterRun(run, earlier);
         List<TaskChange> resolved = Stream.concat(Stream.of(run), Stream.ofNullable(earlier))
                 .filter(task -> task.failedAt() != null
@@ -185,13 +269,17 @@ final class Scheduler {
                         && !task.id().equals(after.history().failedRunId()))
                 .map(task -> new TaskChange(task, resolve(task)))
                 .toList();
-        store.update(List.of(after), newTasks, resolved);
+        return new Change(after, newTasks, resolved);
     }
 
     Optional<TaskRecord> unresolvedFailure(Schedule schedule) {
         return Optional.ofNullable(schedule.history().failedRunId())
                 .flatMap(this::find)
-                .filter(run -> RunHistory.hasFailed(run) && run.failedAt() != null);
+                .filter(Scheduler::isUnresolved);
+    }
+
+    private static boolean isUnresolved(TaskRecord run) {
+        return RunHistory.hasFailed(run) && run.failedAt() != null;
     }
 
     /** Resolves the failure of a run. A parked run is cancelled, because retention deletes only finished tasks. */
@@ -205,10 +293,12 @@ final class Scheduler {
     }
 
     /** Submits a run of a schedule that has none. Returns false if another thread has changed the schedule. */
-    boolean submit(Schedule schedule, Schedule.RunKind kind, Instant time) {
+    boolean submitExtraRun(Schedule schedule, Instant time) {
         TaskRecord run = newRun(schedule, time);
         boolean submitted = store.update(
-                List.of(schedule.withRun(new Schedule.CurrentRun(run.id(), kind))), List.of(run), List.of());
+                List.of(schedule.withRun(new Schedule.CurrentRun(run.id(), Schedule.RunKind.EXTRA))),
+                List.of(run),
+                List.of());
         if (submitted) {
             node.onChanged().accept(run);
         }

@@ -2,7 +2,6 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -172,7 +171,7 @@ public final class Schedules {
                 task,
                 id,
                 schedule -> schedule.run() == null
-                        ? scheduler.submit(schedule, Schedule.RunKind.EXTRA, time != null ? time : now)
+                        ? scheduler.submitExtraRun(schedule, time != null ? time : now)
                         : changeRun(schedule.run(), run -> continueNow(run, time, paused)));
     }
 
@@ -385,12 +384,8 @@ public final class Schedules {
     }
 
     private List<ScheduleView> views(List<Schedule> schedules) {
-        List<String> runIds = new ArrayList<>();
-        for (Schedule schedule : schedules) {
-            Optional.ofNullable(schedule.run()).ifPresent(run -> runIds.add(run.id()));
-            Optional.ofNullable(schedule.history().failedRunId()).ifPresent(runIds::add);
-        }
-        Map<String, TaskRecord> runs = scheduler.summaries(runIds);
+        Map<String, TaskRecord> runs =
+                scheduler.summaries(schedules.stream().flatMap(Schedule::runIds).toList());
         Set<String> pausedTasks = tasks.paused();
         return schedules.stream()
                 .map(schedule -> view(schedule, runs, pausedTasks))

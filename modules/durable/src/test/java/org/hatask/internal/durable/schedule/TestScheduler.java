@@ -49,7 +49,7 @@ public final class TestScheduler {
     /** Does the periodic work once. */
     public void runRound() {
         declared.reconcile();
-        scheduler.poll();
+        scheduler.poll(List.of());
     }
 
     /** Returns the number of failed runs of a declared schedule. */

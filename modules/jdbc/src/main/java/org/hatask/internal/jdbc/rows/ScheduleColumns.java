@@ -94,10 +94,16 @@ public record ScheduleColumns(EncryptedColumns encryption, Dialect dialect) {
         return new HashMap<>(Map.of("task", identity.task(), "id", dialect.exactText(identity.id())));
     }
 
-    /** Returns the parameters of the identity, the version that was read, and {@link #WRITTEN}. */
-    public Map<String, Object> parameters(Schedule schedule) {
+    /** Returns the parameters of the identity, and the version and creation time that were read. */
+    public Map<String, Object> versionParameters(Schedule schedule) {
         Map<String, Object> values = parameters(schedule.identity());
-        values.put("version", schedule.version());
+        values.putAll(Map.of("version", schedule.version(), "created_at", schedule.createdAt()));
+        return values;
+    }
+
+    /** Returns the {@link #versionParameters}, and those of {@link #WRITTEN}. */
+    public Map<String, Object> parameters(Schedule schedule) {
+        Map<String, Object> values = versionParameters(schedule);
         for (PlainColumn column : PLAIN) {
             values.put(column.name(), SqlSession.nullable(column.value().apply(schedule), column.sqlType()));
         }

@@ -90,11 +90,17 @@ public final class SubqueryBatch {
     }
 
     static String union(String query, List<? extends Map<String, ?>> sets, Map<String, Object> parameters) {
+        return repeat(query, " UNION ALL ", sets, parameters);
+    }
+
+    /** Joins one copy of the template for each set, and adds the parameters of the copies to the map. */
+    public static String repeat(
+            String template, String separator, List<? extends Map<String, ?>> sets, Map<String, Object> parameters) {
         for (int i = 0; i < sets.size(); i++) {
             for (Map.Entry<String, ?> each : sets.get(i).entrySet()) {
                 parameters.put(each.getKey() + i, each.getValue());
             }
         }
-        return SqlSession.repeat(query, " UNION ALL ", sets.size());
+        return SqlSession.repeat(template, separator, sets.size());
     }
 }

@@ -1,11 +1,14 @@
 package org.hatask.internal.jdbc.tasks;
 
+import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -16,6 +19,7 @@ import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.rows.ScheduleColumns;
 import org.hatask.internal.jdbc.statements.Sql;
+import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.hatask.internal.jdbc.transaction.ApplicationTransaction;
@@ -46,6 +50,19 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     private static final String UPDATE = ScheduleColumns.WRITTEN.stream()
             .map(name -> name + " = :" + name)
             .collect(Collectors.joining(", ", "UPDATE {schedules} SET version = version + 1, ", " WHERE " + UNCHANGED));
+
+    /** Changes a row that the transaction has locked. Unlike an update, this statement can write many rows at once on MySQL. */
+    private static final Sql OVERWRITE = new Sql(d -> d.upsert(
+            "{schedules}",
+            "cluster, task, id",
+            "cluster, task, id, version, " + String.join(", ", ScheduleColumns.WRITTEN),
+            "{cluster}, :task, :id, :version + 1, :" + String.join(", :", ScheduleColumns.WRITTEN)));
+
+    /** A frozen node must release its page long before the runs count as missed. */
+    private static final int IDLE_SECONDS = 3;
+
+    /** Limits the memory for the arguments of a page to a few megabytes. */
+    private static final String FITS_IN_PAGE = "moved_to IS NULL AND OCTET_LENGTH(arguments) <= 40000";
 
     private static final Sql SELECT = new Sql(d ->
             "SELECT arguments, task_key, " + ScheduleColumns.SUMMARY + " FROM {schedules} WHERE " + READABLE.in(d));
@@ -131,25 +148,81 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
             for (Map<String, Object> row : rows) {
                 unchanged = unchanged && session.update(UPDATE, row) > 0;
             }
-            if (!unchanged || !updates.writeIfUnchanged(session, changedTasks)) {
+            if (!unchanged || !updates.lockUnchanged(session, changedTasks).containsAll(changedTasks)) {
                 session.connection().rollback();
                 return false;
             }
+            updates.write(session, changedTasks);
             TaskInsertion.insert(session, newTasks, connections.encryptedColumns());
             return true;
         });
     }
 
     @Override
+    public List<Change> updatePage(List<Change> changes) {
+        return changes.isEmpty() ? List.of() : connections.runInTransaction(session -> updatePage(session, changes));
+    }
+
+    private List<Change> updatePage(SqlSession session, List<Change> changes) throws SQLException {
+        Set<Schedule.Identity> locked =
+                lockUnchanged(session, changes.stream().map(Change::schedule).toList());
+        List<Change> writable = new ArrayList<>(changes);
+        writable.removeIf(change -> !locked.contains(change.schedule().identity()));
+        Set<TaskChange> possible = updates.lockUnchanged(session, changedTasks(writable));
+        writable.removeIf(change -> !possible.containsAll(change.changedTasks()));
+        session.batch(OVERWRITE.in(session), writable, change -> columns().parameters(change.schedule()));
+        updates.write(session, changedTasks(writable));
+        List<TaskRecord> newTasks =
+                writable.stream().flatMap(change -> change.newTasks().stream()).toList();
+        TaskInsertion.insert(session, newTasks, connections.encryptedColumns());
+        return writable;
+    }
+
+    private static List<TaskChange> changedTasks(List<Change> changes) {
+        return changes.stream()
+                .flatMap(change -> change.changedTasks().stream())
+                .distinct()
+                .toList();
+    }
+
+    private Set<Schedule.Identity> lockUnchanged(SqlSession session, List<Schedule> schedules) throws SQLException {
+        TaskDialect dialect = TaskDialect.of(session);
+        dialect.shortenIdleLimit(session, IDLE_SECONDS);
+        Map<String, Object> values = new HashMap<>();
+        String unchanged = anyOf(
+                UNCHANGED, schedules.stream().map(columns()::versionParameters).toList(), values);
+        String sql = "SELECT %s FROM {schedules} {primaryKey} WHERE %s FOR UPDATE SKIP LOCKED"
+                .formatted(dialect.withIdleLimit("task, id", IDLE_SECONDS), unchanged);
+        return Set.copyOf(session.query(sql, values, columns()::readIdentity));
+    }
+
+    /** Repeats a condition for the parameters of each row, and adds those to the values. The two lists let the database use an index. */
+    private String anyOf(String condition, List<Map<String, Object>> rows, Map<String, Object> values) {
+        values.put("tasks", rows.stream().map(row -> row.get("task")).distinct().toList());
+        values.put("ids", rows.stream().map(row -> row.get("id")).toList());
+        String any = SubqueryBatch.repeat(condition.replaceAll(":\\w+", "$0#"), " OR ", SqlSession.pad(rows), values);
+        return "cluster = {cluster} AND task IN (:tasks) AND id IN (:ids) AND ("
+                + connections.dialect().filter(any) + ")";
+    }
+
+    @Override
     public void delete(Schedule schedule) {
-        Map<String, Object> values = columns().parameters(schedule);
-        connections.update("DELETE FROM {schedules} WHERE " + UNCHANGED, values);
+        connections.update(
+                "DELETE FROM {schedules} WHERE " + UNCHANGED, columns().versionParameters(schedule));
     }
 
     @Override
     public Optional<Schedule> find(Schedule.Identity identity) {
         return select(FIND.in(connections), columns().parameters(identity), true).stream()
                 .findFirst();
+    }
+
+    @Override
+    public List<Schedule> findPage(List<Schedule.Identity> identities) {
+        Map<String, Object> values = new HashMap<>();
+        String wanted =
+                anyOf(IDENTITY, identities.stream().map(columns()::parameters).toList(), values);
+        return select(String.join(" AND ", SELECT.in(connections), FITS_IN_PAGE, wanted), values, true);
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -110,16 +111,26 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
     List<TaskChange> change(
             SqlSession session, Collection<String> ids, IfLocked ifLocked, UnaryOperator<TaskRecord> rule)
             throws SQLException {
+        List<TaskChange> changes = lock(session, ids, ifLocked).stream()
+                .map(task -> new TaskChange(task, rule.apply(task)))
+                .filter(change -> change.after() != change.before())
+                .toList();
+        write(session, changes);
+        return changes;
+    }
+
+    private List<TaskRecord> lock(SqlSession session, Collection<String> ids, IfLocked ifLocked) throws SQLException {
         TaskRows locked = new TaskRows(session, connections.encryptedColumns());
         // All nodes lock rows in the order of their ids, which prevents deadlocks.
         for (List<String> part :
                 SqlSession.partition(ids.stream().distinct().sorted().toList())) {
             locked.select(ifLocked == IfLocked.SKIP ? LOCK + "SKIP LOCKED" : LOCK, Map.of("ids", part));
         }
-        List<TaskChange> changes = locked.tasks().stream()
-                .map(task -> new TaskChange(task, rule.apply(task)))
-                .filter(change -> change.after() != change.before())
-                .toList();
+        return locked.tasks();
+    }
+
+    /** Writes changes of tasks that the transaction has locked. */
+    void write(SqlSession session, List<TaskChange> changes) throws SQLException {
         List<TaskRecord> finished = new ArrayList<>();
         Map<List<Column>, List<TaskRecord>> byColumns = new HashMap<>();
         for (TaskChange change : changes) {
@@ -138,16 +149,15 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
         }
         moveToHistory(session, finished, connections.encryptedColumns());
         LaneSignals.write(session, changes.stream().map(TaskChange::after).toList(), connections.encryptedColumns());
-        return changes;
     }
 
-    /** Writes changes that were derived from an earlier read, except for tasks that differ by now. Returns whether all were written. */
-    boolean writeIfUnchanged(SqlSession session, List<TaskChange> changes) throws SQLException {
-        Map<TaskRecord, TaskRecord> next = new HashMap<>();
-        changes.forEach(change -> next.put(change.before(), change.after()));
-        return change(session, ids(next.keySet()), IfLocked.SKIP, stored -> next.getOrDefault(stored, stored))
-                        .size()
-                == next.size();
+    /** Returns the changes whose tasks this call has locked without waiting, and has found as they were before the change. */
+    Set<TaskChange> lockUnchanged(SqlSession session, List<TaskChange> changes) throws SQLException {
+        List<TaskRecord> stored =
+                lock(session, ids(changes.stream().map(TaskChange::before).toList()), IfLocked.SKIP);
+        return changes.stream()
+                .filter(change -> stored.contains(change.before()))
+                .collect(Collectors.toSet());
     }
 
     private static void moveToHistory(SqlSession session, List<TaskRecord> tasks, EncryptedColumns encrypted)

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.sql.DataSource;
@@ -20,6 +22,9 @@ import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.schedule.RunTemplate;
+import org.hatask.internal.durable.schedule.Schedule;
+import org.hatask.internal.durable.schedule.TestScheduler;
 import org.hatask.internal.durable.worker.EngineInternals;
 import org.hatask.internal.jdbc.ConnectionQuota;
 import org.hatask.internal.jdbc.ConnectionSource;
@@ -133,6 +138,40 @@ abstract class DatabaseServerTaskStoreTest extends JdbcTaskStoreConformanceTest 
         Awaitility.await()
                 .ignoreException(StoreUnavailableException.class)
                 .until(() -> hasty.find(List.of(task.id())).equals(List.of(task)));
+    }
+
+    @Test
+    void aPageOfSchedulesSharesItsRoundTrips() {
+        Instant due = newest.now().minusSeconds(1);
+        transaction.executeWithoutResult(status -> {
+            for (int i = 0; i < 90; i++) {
+                Schedule model = ScheduleTableConformanceTest.schedule("s" + i, due);
+                RunTemplate withOwnKey = new RunTemplate("[]", "key" + i, 1, 0, null);
+                newest.schedules()
+                        .insert(Schedule.create(model.identity(), due, model.timetable(), model.misfire(), withOwnKey));
+            }
+        });
+        try (DatabaseProxy relay = new DatabaseProxy(server);
+                HikariDataSource counted = newPool(relay.dataSource())) {
+            JdbcTaskStore store = open(counted, settings());
+            TestScheduler scheduler = ScheduleTableConformanceTest.scheduler(store);
+            store.now();
+            store.paused();
+
+            long beforeSubmitting = relay.roundTrips();
+            scheduler.runRound();
+            assertThat(relay.roundTrips() - beforeSubmitting).isLessThan(60);
+
+            List<String> runIds = jdbc.queryForList("SELECT id FROM ha_task", String.class);
+            assertThat(runIds).hasSize(90);
+            newest.change(runIds, run -> Transitions.cancel(run, due), change -> Optional.empty());
+            long beforeEnding = relay.roundTrips();
+            scheduler.runRound();
+            assertThat(relay.roundTrips() - beforeEnding).isLessThan(60);
+            assertThat(store.schedules().poll(store.now(), "", 100)).isEmpty();
+        } finally {
+            jdbc.execute("DELETE FROM ha_schedule");
+        }
     }
 
     @Test

@@ -632,13 +632,4 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
             return store;
         }
     }
-
-    @Nested
-    class ScheduleTableTest extends ScheduleTableConformanceTest {
-
-        @Override
-        JdbcTemplate jdbc() {
-            return jdbc;
-        }
-    }
 }

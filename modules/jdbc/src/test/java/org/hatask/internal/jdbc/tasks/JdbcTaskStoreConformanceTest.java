@@ -61,6 +61,7 @@ import org.hatask.internal.jdbc.TenantSchema;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -1487,6 +1488,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             assertThat(latch.await(60, TimeUnit.SECONDS)).isTrue();
         } catch (InterruptedException e) {
             throw new AssertionError(e);
+        }
+    }
+
+    @Nested
+    class ScheduleTableTest extends ScheduleTableConformanceTest {
+
+        @Override
+        JdbcTemplate jdbc() {
+            return jdbc;
         }
     }
 }

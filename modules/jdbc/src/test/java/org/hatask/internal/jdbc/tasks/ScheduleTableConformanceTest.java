@@ -3,6 +3,9 @@ package org.hatask.internal.jdbc.tasks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -15,6 +18,8 @@ import javax.sql.DataSource;
 import org.hatask.HaSchedule;
 import org.hatask.Misfire;
 import org.hatask.Timing;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.NodeBuilder;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -25,17 +30,19 @@ import org.hatask.internal.durable.schedule.RunTemplate;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.schedule.ScheduleQuery;
 import org.hatask.internal.durable.schedule.ScheduleStore;
+import org.hatask.internal.durable.schedule.TestScheduler;
 import org.hatask.internal.durable.schedule.Timetable;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
 import org.hatask.internal.value.ScheduleValue;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Tests the table of schedules, with and without encryption. Each {@link EncryptedStoreConformanceTest} runs these tests in its database. */
+/** Tests the table of schedules, with and without encryption. Each {@link JdbcTaskStoreConformanceTest} runs these tests in its database. */
 public abstract class ScheduleTableConformanceTest {
 
     private static final byte[] OLD = "the key that was until last week".getBytes(StandardCharsets.US_ASCII);
@@ -64,10 +71,12 @@ public abstract class ScheduleTableConformanceTest {
         return opened.get(0);
     }
 
+    @BeforeEach
     @AfterEach
-    void deleteSchedules() {
+    void deleteSchedulesAndSecret() {
         opened.forEach(JdbcTaskStore::close);
         jdbc().execute("DELETE FROM ha_schedule");
+        jdbc().execute("DELETE FROM ha_task_secret");
     }
 
     static Schedule schedule(String id, Instant dueAt) {
@@ -78,6 +87,11 @@ public abstract class ScheduleTableConformanceTest {
                 daily,
                 Misfire.SKIP,
                 new RunTemplate("[\"ü€" + SECRET + "\"]", SECRET + "\0", 3, -7, "alert"));
+    }
+
+    static TestScheduler scheduler(JdbcTaskStore store) {
+        return new TestScheduler(
+                store, new ClusterState(NodeBuilder.aNode("n1", "i1").build(), Runnable::run), event -> {});
     }
 
     private static Schedule insert(ScheduleStore schedules, Schedule schedule) {
@@ -205,6 +219,71 @@ public abstract class ScheduleTableConformanceTest {
 
         jdbc().update("UPDATE ha_task SET scheduled_for = TIMESTAMP '2000-01-01 00:00:00'");
         assertThat(store.find(List.of("r1"))).as("a forged scheduled time").isEmpty();
+    }
+
+    @Test
+    void aPageLeavesOutTheChangesWhoseScheduleOrTaskHasChanged() {
+        JdbcTaskStore store = store(KEY);
+        ScheduleStore schedules = store.schedules();
+        List<Schedule> rows = Stream.of("a", "a ", "A", "€", "other")
+                .map(id -> insert(schedules, schedule(id, NOW)))
+                .toList();
+        List<TaskRecord> runs = rows.stream()
+                .map(row -> row.template().toTask("r" + rows.indexOf(row), row.identity(), NOW, NOW, "n1"))
+                .toList();
+        schedules.update(List.of(rows.get(0)), List.of(runs.get(4)), List.of());
+        TaskChange outdated =
+                new TaskChange(runs.get(4).withOnFailure("outdated"), Transitions.cancel(runs.get(4), NOW));
+        List<ScheduleStore.Change> changes = Stream.of(0, 1, 2, 3)
+                .map(i -> new ScheduleStore.Change(
+                        rows.get(i), List.of(runs.get(i)), i == 3 ? List.of(outdated) : List.of()))
+                .toList();
+
+        assertThat(schedules.updatePage(changes)).isEqualTo(changes.subList(1, 3));
+
+        assertThat(store.find(List.of("r0", "r1", "r2", "r3", "r4")))
+                .containsExactlyInAnyOrder(runs.get(1), runs.get(2), runs.get(4));
+        assertThat(schedules.findPage(
+                        rows.stream().limit(4).map(Schedule::identity).toList()))
+                .map(row -> row.identity().id() + row.version())
+                .containsExactlyInAnyOrder("a2", "a 2", "A2", "€1");
+    }
+
+    @Test
+    void aLockedCorruptRejectedOrLargeScheduleDoesNotHoldUpItsPage() throws SQLException {
+        JdbcTaskStore store = store(KEY);
+        ScheduleStore schedules = store.schedules();
+        Instant due = store.now().minusSeconds(1);
+        Stream.of("a", "locked", "corrupt", "rejected", "z").forEach(id -> schedules.insert(schedule(id, due)));
+        Schedule large = schedule("large", due);
+        RunTemplate template = new RunTemplate("[" + "1".repeat(50_000) + "]", null, 1, 0, null);
+        schedules.insert(Schedule.create(large.identity(), due, large.timetable(), large.misfire(), template));
+        jdbc().update("UPDATE ha_schedule SET arguments = 'forged' WHERE id = 'corrupt'");
+        store.submit(List.of(template.toTask("duplicate", new Schedule.Identity("mail", "rejected"), due, due, "n1")));
+        jdbc().execute("ALTER TABLE ha_task ADD CONSTRAINT rejects UNIQUE (schedule_id)");
+        TestScheduler scheduler = scheduler(store);
+
+        try (Connection other = jdbc().getDataSource().getConnection();
+                Statement statement = other.createStatement()) {
+            other.setAutoCommit(false);
+            statement.execute(
+                    "SELECT * FROM ha_schedule WHERE cluster = 'shop' AND task = 'mail' AND id = 'locked' FOR UPDATE");
+            scheduler.runRound();
+            other.rollback();
+        } finally {
+            jdbc().execute("ALTER TABLE ha_task DROP CONSTRAINT rejects");
+        }
+        assertThat(idsWithRun(schedules)).containsExactlyInAnyOrder("a", "z", "large");
+
+        scheduler.runRound();
+        assertThat(idsWithRun(schedules)).containsExactlyInAnyOrder("a", "z", "large", "locked", "rejected");
+        assertThat(jdbc().queryForList("SELECT id FROM ha_task WHERE id <> 'duplicate'"))
+                .hasSize(5);
+    }
+
+    private static Stream<String> idsWithRun(ScheduleStore schedules) {
+        return schedules.poll(Instant.EPOCH, "", 10).stream()
+                .map(row -> row.identity().id());
     }
 
     @Test

@@ -150,7 +150,7 @@ class DeclaredSchedulesTest {
             int before;
             do {
                 before = runs.size();
-                node.scheduler.poll();
+                node.scheduler.poll(List.of());
                 store.schedules().declared().stream()
                         .filter(row -> row.run() != null)
                         .map(row -> database.task(row.run().id()))
@@ -200,14 +200,14 @@ class DeclaredSchedulesTest {
         database.fullReads = 0;
 
         settle();
-        node.scheduler.poll();
+        node.scheduler.poll(List.of());
         settle();
         execute(database.task(node.scheduler
                 .settle(Schedule.Identity.declared("b"))
                 .orElseThrow()
                 .run()
                 .id()));
-        node.scheduler.poll();
+        node.scheduler.poll(List.of());
         settle();
 
         assertThat(database.fullReads).isZero();
@@ -409,7 +409,7 @@ class DeclaredSchedulesTest {
     void aRunThatWaitsUnderANewNameRunsAfterARollback() {
         TestScheduler renamed = start("2", "renamed");
         database.now = START.plusSeconds(120);
-        renamed.scheduler.poll();
+        renamed.scheduler.poll(List.of());
         stop(renamed);
 
         start("1", "two");
@@ -422,7 +422,7 @@ class DeclaredSchedulesTest {
     void theWaitingRunOfAnEndedScheduleIsCancelledAndCaughtUpLater() {
         TestScheduler declaring = start("1", "two");
         database.now = START.plusSeconds(120);
-        declaring.scheduler.poll();
+        declaring.scheduler.poll(List.of());
         start("2");
         stop(declaring);
         pass(1);

@@ -44,7 +44,8 @@ final class ScheduleDatabase implements AutoCloseable {
                 new JdbcStoreSettings("ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, Encryption.NONE));
         real.afterPropertiesSet();
         ScheduleStore schedules = intercept(ScheduleStore.class, real.schedules(), call -> {
-            if (Set.of("insert", "update", "delete").contains(call.getMethod().getName())) {
+            if (Set.of("insert", "update", "updatePage", "delete")
+                    .contains(call.getMethod().getName())) {
                 beforeWrite.run();
             }
             fullReads += call.getMethod().getName().equals("declared") ? 1 : 0;

@@ -167,7 +167,7 @@ class SchedulesTest {
 
     /** Returns the current run, after the scheduler has submitted a due one. */
     private TaskRecord current(String task) {
-        scheduler().poll();
+        scheduler().poll(List.of());
         return database.task(only(task).run().id());
     }
 
@@ -210,7 +210,7 @@ class SchedulesTest {
 
         database.now = at("02T02:00");
         run("nightly", Duration.ofHours(1));
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         assertThat(first.recentDurations(claimed)).containsExactly(Duration.ofHours(1));
 
@@ -240,7 +240,7 @@ class SchedulesTest {
             put(node, mail, "c" + i, Timing.cron("0 0 2 * * *", ZoneOffset.UTC), "[]");
         }
         database.now = at("02T02:01");
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         for (Schedule schedule : store.schedules().list(List.of("a"), new ScheduleQuery("", false, null, 8))) {
             begin(database.task(schedule.run().id()), NodeLoss.RERUN);
@@ -254,7 +254,7 @@ class SchedulesTest {
 
         for (int i = 0; i < 2; i++) {
             database.now = database.now.plusSeconds(10);
-            scheduler().poll();
+            scheduler().poll(List.of());
         }
         assertThat(output).containsOnlyOnce("more runs").contains("Task a missed the scheduled times of 3 more runs");
     }
@@ -482,10 +482,10 @@ class SchedulesTest {
     void aRunThatIsDeletedOrCorruptHasFailedUntilTheNextRunSucceeds(String damage) {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         database.now = at("02T02:00");
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         database.jdbc.execute(damage);
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         HaSchedule schedule = node.find("nightly", "").orElseThrow();
         assertThat(schedule.totals()).isEqualTo(new ScheduleValue.TotalsValue(1, 1, 0, null));
@@ -494,7 +494,7 @@ class SchedulesTest {
 
         database.now = at("03T02:00");
         run("nightly", Duration.ofMinutes(1));
-        scheduler().poll();
+        scheduler().poll(List.of());
         assertThat(store.failedRuns("nightly", 10)).isEmpty();
     }
 
@@ -523,7 +523,7 @@ class SchedulesTest {
         change(found -> Transitions.markLost(found, database.now, "dead", 3));
 
         change(begin(claimed, NodeLoss.RERUN));
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         assertThat(claimed.state()).isEqualTo(TaskState.CANCELLED);
         assertThat(store.schedules().find(new Schedule.Identity("nightly", "anna")))
@@ -534,7 +534,7 @@ class SchedulesTest {
     void aRunThatStartsJustBeforeItsTimeKeepsItAndSkipsNoTimeOfNewTimings() {
         Schedules node = node(Tasks.of(Jobs.class, "nightly"));
         database.now = at("02T02:00");
-        scheduler().poll();
+        scheduler().poll(List.of());
         database.now = database.now.minusMillis(3); // The estimate of the store's clock is behind.
         begin("nightly");
 
@@ -660,7 +660,7 @@ class SchedulesTest {
 
         node.run("nightly", "", at("01T05:00"));
         run("nightly", Duration.ofMinutes(1));
-        scheduler().poll();
+        scheduler().poll(List.of());
         assertThat(store.failedRuns("nightly", 10)).isEmpty();
     }
 
@@ -716,12 +716,13 @@ class SchedulesTest {
                 .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofMinutes(5)), "[]"));
         database.now = at("01T12:05");
 
-        IntStream.range(0, 3).forEach(i -> assertThat(scheduler().poll()).isZero());
+        IntStream.range(0, 3)
+                .forEach(i -> assertThat(scheduler().poll(List.of())).isZero());
         Schedule last = Collections.max(
                 store.schedules().list(List.of(), new ScheduleQuery("", false, null, Integer.MAX_VALUE)),
                 Comparator.comparing(row -> row.run().id()));
         database.write(Transitions.cancel(database.task(last.run().id()), database.now));
-        IntStream.range(0, 3).forEach(i -> scheduler().poll());
+        IntStream.range(0, 3).forEach(i -> scheduler().poll(List.of()));
 
         assertThat(store.schedules().find(last.identity()).orElseThrow().dueAt())
                 .isEqualTo(at("01T12:10"));
@@ -735,7 +736,7 @@ class SchedulesTest {
                 .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofSeconds(59)), "[]"));
         database.now = at("01T12:01");
 
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         assertThat(only("skipping").run()).isNotNull();
     }
@@ -772,14 +773,14 @@ class SchedulesTest {
         begin("rate");
         change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
         database.now = at("01T12:01");
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         change(found -> Transitions.retry(found, database.now));
         change(begin(claimed, NodeLoss.RERUN));
         TaskRecord retried = claimed;
         assertThat(retried.state()).isEqualTo(TaskState.PENDING);
         run("rate", Duration.ofSeconds(1));
-        scheduler().poll();
+        scheduler().poll(List.of());
 
         assertThat(begin(retried, NodeLoss.RERUN)).isNull();
         database.now = at("01T12:02");

@@ -121,7 +121,7 @@ final class SimulatedTaskStore {
     }
 
     public List<TaskRecord> find(Collection<String> ids) {
-        return ids.stream().map(tasks::get).filter(Objects::nonNull).toList();
+        return ids.stream().distinct().map(tasks::get).filter(Objects::nonNull).toList();
     }
 
     public List<TaskRecord> summaries(Collection<String> ids) {
@@ -187,6 +187,19 @@ final class SimulatedTaskStore {
         Stream.concat(newTasks.stream(), changedTasks.stream().map(TaskChange::after))
                 .forEach(this::put);
         return true;
+    }
+
+    public List<ScheduleStore.Change> updatePage(List<ScheduleStore.Change> changes) {
+        return changes.stream()
+                .filter(change -> update(List.of(change.schedule()), change.newTasks(), change.changedTasks()))
+                .toList();
+    }
+
+    public List<Schedule> findPage(List<Schedule.Identity> identities) {
+        return identities.stream()
+                .flatMap(identity -> find(identity).stream())
+                .filter(row -> row.movedTo() == null)
+                .toList();
     }
 
     private static Schedule withNextVersion(Schedule row) {
