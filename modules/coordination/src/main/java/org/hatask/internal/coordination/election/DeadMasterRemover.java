@@ -51,6 +51,10 @@ final class DeadMasterRemover {
     private static final int FIRST_WITNESSES = 4;
 
     private static final Duration ROUND_DELAY = Duration.ofMillis(100);
+
+    /** The round of a store that is polled. Its writers compete for one row, and each conflict costs three round trips. */
+    private static final Duration POLLED_ROUND_DELAY = Duration.ofSeconds(1);
+
     private static final byte[] EMPTY = {};
 
     /** Separates the epoch from the node id in the name of a witness record. */
@@ -85,7 +89,7 @@ final class DeadMasterRemover {
         if (suspected == null) {
             reconcileWitnesses();
         } else if (suspected.equals(state.view().master())) {
-            writeWitness(suspected);
+            writeAndCount(suspected);
         }
     }
 
@@ -107,9 +111,9 @@ final class DeadMasterRemover {
                 master.epoch());
         Duration delay = ownWitnessDelay(master);
         if (delay.isZero()) {
-            writeWitness(master);
+            writeAndCount(master);
         } else {
-            loop.schedule(delay, this::resume);
+            loop.schedule(delay, witnessesChanged);
         }
     }
 
@@ -122,22 +126,22 @@ final class DeadMasterRemover {
 
     private Duration ownWitnessDelay(Master master) {
         ClusterView view = state.view();
-        return witnessDelay(view.members().stream()
+        int round = witnessRound(view.members().stream()
                 .map(Node::id)
                 .filter(id -> id.compareTo(view.self().id()) < 0 && !id.equals(master.nodeId()))
                 .count());
+        return (store.pollInterval().isZero() ? ROUND_DELAY : POLLED_ROUND_DELAY).multipliedBy(round);
     }
 
     /**
-     * Returns how long a node waits before writing its witness record. All nodes detect the master's death at the same moment, and each
+     * Returns the round in which a node may write its witness record. All nodes detect the master's death at the same moment, and each
      * node reads the records of the others. If all nodes wrote at once, the load would grow with the square of the cluster size.
      *
      * @param lowerIdCount the number of members, other than the master, whose id is lower than the id of this node
      */
-    static Duration witnessDelay(long lowerIdCount) {
+    static int witnessRound(long lowerIdCount) {
         // The binary logarithm, rounded down: round 0 has 4 nodes, round 1 has 8 nodes, and so on.
-        int round = Long.SIZE - 1 - Long.numberOfLeadingZeros(lowerIdCount / FIRST_WITNESSES + 1);
-        return ROUND_DELAY.multipliedBy(round);
+        return Long.SIZE - 1 - Long.numberOfLeadingZeros(lowerIdCount / FIRST_WITNESSES + 1);
     }
 
     /** Records that this node has reached the master again. */
@@ -171,10 +175,15 @@ final class DeadMasterRemover {
         String path = paths.gone() + "/" + master.epoch() + SEPARATOR
                 + state.view().self().id();
         witnesses.computeIfAbsent(path, any -> new EphemeralRecord(store, path)).setDesired(EMPTY);
+    }
+
+    private void writeAndCount(Master master) {
+        writeWitness(master);
         // A session executes requests in order, so the count includes the record that was just written.
         countWitnesses(master);
     }
 
+    /** Deposes the master if there are enough witnesses. Only otherwise a node of a later round adds its own record. */
     private void countWitnesses(Master master) {
         StoreSession session = store.session();
         if (session == null) {
@@ -187,11 +196,14 @@ final class DeadMasterRemover {
                         names,
                         (masterRecords, found) -> {
                             List<StoreWrite> writes = removal(master, masterRecords);
-                            if (found != null
-                                    && master.equals(suspect)
-                                    && hasEnoughWitnesses(found, master)
-                                    && !writes.isEmpty()) {
+                            if (found == null || !master.equals(suspect) || writes.isEmpty()) {
+                                return;
+                            }
+                            String self = state.view().self().id();
+                            if (hasEnoughWitnesses(found, master)) {
                                 depose(session, master, writes);
+                            } else if (!witnesses(found, master.epoch()).contains(self)) {
+                                writeWitness(master);
                             }
                         },
                         loop)

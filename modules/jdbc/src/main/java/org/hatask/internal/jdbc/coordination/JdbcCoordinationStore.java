@@ -234,7 +234,7 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
                     lastSession = next;
                     return refresh().thenApply(read -> {
                         // A master that cannot read the records must not extend its lease, because they may be lost.
-                        next.recordRenewal(sentNanos);
+                        onRenewed(next, sentNanos);
                         return onConnected(next);
                     });
                 })
@@ -428,10 +428,22 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
         long sentNanos = loop.nanoTime();
         return execute(tables -> tables.renewSession(current.id())).thenCompose(sessionExists -> {
             if (sessionExists) {
-                current.recordRenewal(sentNanos);
+                onRenewed(current, sentNanos);
                 return COMPLETED_TRUE;
             }
             return reload();
+        });
+    }
+
+    /**
+     * Records a renewal, and sets the latest time for the next one. Any request sends a renewal that is due, but a large
+     * cluster polls too rarely for that. So an empty request follows when a small cluster would have polled.
+     */
+    private void onRenewed(JdbcSession current, long sentNanos) {
+        current.recordRenewal(sentNanos);
+        Duration latest = sessionTimeout().dividedBy(RENEWALS_PER_SESSION).plus(maxPollDelay);
+        loop.schedule(latest.minus(current.age()), () -> {
+            var unused = request(current, () -> COMPLETED_TRUE, () -> false);
         });
     }
 
