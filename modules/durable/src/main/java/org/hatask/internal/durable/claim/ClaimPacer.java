@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 
 /**
- * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim costs a transaction for each limit.
+ * Determines when the {@link TaskPoller} claims tasks that have a key or a limit. Such a claim costs a transaction of several statements.
  * A task name therefore <em>pauses</em> briefly after claims that found nothing, so that a full limit does not slow down the other tasks.
  * The pacer also wakes the poller when a pause ends, when a lock was busy, and when a rate allows the next start. The object's monitor
  * guards all state.

@@ -33,13 +33,16 @@ import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Divides a request into parts, and makes the suitable kind of claim for each part. Thread-safe. */
+/** Divides a request into parts, and makes the suitable kind of claim in each transaction. Thread-safe. */
 public final class ClaimDispatcher {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimDispatcher.class);
 
-    /** A read without locks looks this far ahead, because it only estimates the time that the transaction will read. */
-    private static final Duration LOOK_AHEAD = Duration.ofMillis(250);
+    /** A read of lanes without locks looks this far ahead, because it only estimates the time that the transaction will read. */
+    private static final Duration LANE_LOOK_AHEAD = Duration.ofMillis(250);
+
+    /** The same for rates. With a longer time, a rate of several starts per second would always seem to allow a start. */
+    private static final Duration RATE_LOOK_AHEAD = Duration.ofMillis(10);
 
     /**
      * @param locks empty for the plain names
@@ -49,6 +52,21 @@ public final class ClaimDispatcher {
      * @param queues the queues, each with the due time of its first task
      */
     private record Part(Set<String> locks, int rank, int lowestRank, long lastTurn, Map<TaskQueue, Instant> queues) {}
+
+    /**
+     * The due queues that are worth a transaction.
+     *
+     * @param places about how many starts the limits allow in each queue; empty if the limits were not read
+     */
+    private record OpenQueues(Map<TaskQueue, Instant> dueTimes, Map<TaskQueue, Integer> places) {
+
+        int placesOf(Part part) {
+            return part.queues().keySet().stream()
+                    .mapToInt(queue -> places.getOrDefault(queue, Integer.MAX_VALUE))
+                    .max()
+                    .orElseThrow();
+        }
+    }
 
     private final TaskStoreConnections connections;
     private final CorruptRowQuarantine quarantine;
@@ -60,7 +78,7 @@ public final class ClaimDispatcher {
     private final AtomicLong turns = new AtomicLong();
     private final Map<Set<String>, Long> lastTurns = new ConcurrentHashMap<>();
 
-    /** The names for which the last transaction of this node has claimed nothing. Only these pay for the reads that may save the next one. */
+    /** The names for which the last transaction of this node has claimed nothing. Reads without locks may save the next one. */
     private final Set<String> blockedNames = ConcurrentHashMap.newKeySet();
 
     public ClaimDispatcher(
@@ -81,26 +99,40 @@ public final class ClaimDispatcher {
         }
         List<TaskRecord> claimed = new ArrayList<>();
         int lowestRank = Integer.MIN_VALUE;
-        Instant soon = clock.get().plus(LOOK_AHEAD);
-        List<Part> parts = divide(request, connections.runAutoCommit(session -> openQueues(session, request, soon)));
-        for (Part part : parts) {
-            if (claimed.size() == request.atMost() || part.rank() < lowestRank) {
-                break;
-            }
-            List<TaskQueue> competing = parts.stream()
-                    .filter(other -> other.locks().equals(part.locks()))
-                    .flatMap(other -> other.queues().keySet().stream())
-                    .toList();
-            claimMore(request, part, competing, claimed);
-            if (locks.isBrieflyBusy(part.locks())) {
-                // A lower priority must not take the slots only because another node claims at the same moment.
-                lowestRank = part.rank();
-                retrySoon.run();
-            } else {
-                lastTurns.put(part.locks(), turns.incrementAndGet());
+        Instant now = clock.get();
+        OpenQueues open = connections.runAutoCommit(session -> openQueues(session, request, now));
+        List<Part> waiting = new ArrayList<>(divide(request, open.dueTimes()));
+        while (claimed.size() < request.atMost()
+                && !waiting.isEmpty()
+                && waiting.get(0).rank() >= lowestRank) {
+            List<Part> parts = nextParts(waiting, open, request.atMost() - claimed.size());
+            waiting.removeAll(parts);
+            claimMore(request, parts, open, claimed);
+            for (Part part : parts) {
+                if (locks.isBrieflyBusy(part.locks())) {
+                    // A lower priority must not take the slots only because another node claims at the same moment.
+                    lowestRank = part.rank();
+                    retrySoon.run();
+                } else {
+                    lastTurns.put(part.locks(), turns.incrementAndGet());
+                }
             }
         }
         return claimed;
+    }
+
+    /** Returns the parts of the next transaction: the first part, and those of the same rank whose places still fit into the request. */
+    private static List<Part> nextParts(List<Part> waiting, OpenQueues open, int wanted) {
+        Part first = waiting.get(0);
+        List<Part> parts = new ArrayList<>(List.of(first));
+        int room = wanted - open.placesOf(first);
+        for (Part part : waiting.subList(1, waiting.size())) {
+            if (part.rank() == first.rank() && part.lowestRank() == first.lowestRank() && open.placesOf(part) <= room) {
+                parts.add(part);
+                room -= open.placesOf(part);
+            }
+        }
+        return parts;
     }
 
     private List<TaskRecord> claimPlain(ClaimRequest request) {
@@ -116,26 +148,29 @@ public final class ClaimDispatcher {
                 .toList();
     }
 
-    /** Returns the due queues that are worth a transaction. A few reads without locks save a transaction for each name that must wait. */
-    private Map<TaskQueue, Instant> openQueues(SqlSession session, ClaimRequest request, Instant soon)
-            throws SQLException {
+    /** Finds the open queues. A few reads without locks save a transaction for each name that must wait. */
+    private OpenQueues openQueues(SqlSession session, ClaimRequest request, Instant now) throws SQLException {
         Map<TaskQueue, Instant> open = dueQueues(session, request);
         List<TaskLimit> limits = request.limitsOf(names(open));
         List<TaskQueue> blocked = open.keySet().stream()
                 .filter(queue -> blockedNames.contains(queue.task()))
                 .toList();
+        Map<TaskQueue, Integer> places = new HashMap<>();
         if (limits.size() > 1 || !blocked.isEmpty()) {
-            LimitUsage usage = new LimitUsage(limits, LaneTasks.running(session, limits), soon);
+            LimitUsage usage = new LimitUsage(limits, LaneTasks.running(session, limits), now.plus(RATE_LOOK_AHEAD));
             RateTable.load(
-                    session, usage, blocked.stream().map(Lane.Id::withoutKey).toList());
-            open.keySet().removeIf(queue -> usage.isFull(queue.task()));
-            blocked.stream().filter(queue -> usage.available(queue) == 0).forEach(open::remove);
+                    session,
+                    usage,
+                    open.keySet().stream().map(Lane.Id::withoutKey).toList());
+            open.keySet().removeIf(queue -> usage.available(queue) == 0);
+            open.keySet().forEach(queue -> places.put(queue, usage.available(queue)));
             List<TaskQueue> keyed = blocked.stream()
                     .filter(queue -> queue.keyed() && open.containsKey(queue))
                     .toList();
-            LaneTable.withoutWork(session, keyed, usage, soon).forEach(open::remove);
+            LaneTable.withoutWork(session, keyed, usage, now.plus(LANE_LOOK_AHEAD))
+                    .forEach(open::remove);
         }
-        return open;
+        return new OpenQueues(open, places);
     }
 
     private static Map<TaskQueue, Instant> dueQueues(SqlSession session, ClaimRequest request) throws SQLException {
@@ -199,18 +234,30 @@ public final class ClaimDispatcher {
         return queues.keySet().stream().map(TaskQueue::task).collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private void claimMore(ClaimRequest whole, Part part, List<TaskQueue> competing, List<TaskRecord> claimed) {
-        Set<String> names = names(part.queues());
-        whole.limitsOf(names).forEach(limit -> names.addAll(limit.tasks()));
-        ClaimRequest request = whole.narrowedTo(names, whole.atMost() - claimed.size());
+    private static Map<TaskQueue, Instant> queuesOf(List<Part> parts) {
+        Map<TaskQueue, Instant> queues = new HashMap<>();
+        parts.forEach(part -> queues.putAll(part.queues()));
+        return queues;
+    }
+
+    /** Returns the request for the names of the parts, and for the names that share their limits. */
+    private static ClaimRequest narrow(ClaimRequest request, List<Part> parts, int atMost) {
+        Set<String> names = names(queuesOf(parts));
+        request.limitsOf(names).forEach(limit -> names.addAll(limit.tasks()));
+        return request.narrowedTo(names, atMost);
+    }
+
+    private void claimMore(ClaimRequest whole, List<Part> parts, OpenQueues open, List<TaskRecord> claimed) {
+        ClaimRequest request = narrow(whole, parts, whole.atMost() - claimed.size());
         try {
-            claimed.addAll(part.locks().isEmpty() ? claimPlain(request) : claimControlled(request, part, competing));
+            claimed.addAll(
+                    parts.get(0).locks().isEmpty() ? claimPlain(request) : claimControlled(request, parts, open));
         } catch (TaskStoreException e) {
             if (claimed.isEmpty()) {
                 throw e;
             }
             // The tasks of the earlier parts must start.
-            // ClaimReconciler finds any task that the failed part has claimed.
+            // ClaimReconciler finds any task that the failed transaction has claimed.
             log.warn(
                     "A claim of the tasks {} failed, and is repeated with the next poll: {}",
                     request.tasks().keySet(),
@@ -218,42 +265,60 @@ public final class ClaimDispatcher {
         }
     }
 
-    private List<TaskRecord> claimControlled(ClaimRequest request, Part part, List<TaskQueue> competing) {
-        boolean needsLanes = competing.size() > 1
-                || competing.get(0).keyed()
-                || request.limits().isEmpty()
-                || !request.limits().stream().allMatch(limit -> countsAllAlike(limit, request));
-        List<TaskRecord> claimed = locks.run(
-                        part.locks(),
-                        session -> needsLanes
-                                ? claimFromLanes(session, request, part)
-                                : claimFreePlaces(session, request, competing.get(0)))
+    private List<TaskRecord> claimControlled(ClaimRequest request, List<Part> parts, OpenQueues open) {
+        List<TaskRecord> claimed = locks.run(parts.stream().map(Part::locks).toList(), (session, locked) -> {
+                    List<Part> held = parts.stream()
+                            .filter(part -> locked.containsAll(part.locks()))
+                            .toList();
+                    ClaimRequest narrowed = narrow(request, held, request.atMost());
+                    List<TaskQueue> queues = under(locked, open.dueTimes());
+                    return needsLanes(narrowed, queues)
+                            ? claimFromLanes(session, narrowed, held, locked)
+                            : claimFreePlaces(session, narrowed, queues.get(0));
+                })
                 .map(quarantine::filter)
                 .orElse(List.of());
-        if (!locks.isBrieflyBusy(part.locks())) {
-            blockedNames.addAll(names(part.queues()));
-        }
+        parts.stream()
+                .filter(part -> !locks.isBrieflyBusy(part.locks()))
+                .forEach(part -> blockedNames.addAll(names(part.queues())));
         claimed.forEach(task -> blockedNames.remove(task.task()));
         return claimed;
+    }
+
+    private static List<TaskQueue> under(Set<String> locks, Map<TaskQueue, Instant> queues) {
+        return queues.keySet().stream()
+                .filter(queue -> locks.contains(queue.task()))
+                .toList();
+    }
+
+    private static boolean needsLanes(ClaimRequest request, List<TaskQueue> queues) {
+        return queues.size() > 1
+                || queues.get(0).keyed()
+                || request.limits().isEmpty()
+                || !request.limits().stream().allMatch(limit -> countsAllAlike(limit, request));
     }
 
     /**
      * Counts the running tasks first, and only then reads the time and the queues. A task ends without the locks, so an earlier read could
      * miss a task that was already waiting when the slot became free.
      */
-    private TaskRows claimFromLanes(SqlSession session, ClaimRequest request, Part part) throws SQLException {
+    private TaskRows claimFromLanes(SqlSession session, ClaimRequest request, List<Part> parts, Set<String> locked)
+            throws SQLException {
         List<Lane.Id> running = LaneTasks.running(session, request.limits());
-        LaneTable lanes = LaneTable.atCurrentTime(session, part.locks());
+        LaneTable lanes = LaneTable.atCurrentTime(session, locked);
         LimitUsage usage = new LimitUsage(request.limits(), running, lanes.now());
-        Map<TaskQueue, Instant> queues = part.queues();
+        Map<TaskQueue, Instant> queues = queuesOf(parts);
         if (!request.limits().isEmpty() && !names(queues).stream().allMatch(usage::isFull)) {
-            queues = dueQueues(session, request);
+            queues.clear();
+            queues.putAll(dueQueues(session, request));
             // The lower priorities come after other parts.
+            int lowestRank = parts.get(0).lowestRank();
             queues.entrySet()
-                    .removeIf(each ->
-                            each.getKey().priority() < part.lowestRank() && !request.isOverdue(each.getValue()));
+                    .removeIf(each -> each.getKey().priority() < lowestRank && !request.isOverdue(each.getValue()));
         }
-        return new ControlledClaim(connections, lanes, request, usage, queues).run(signals);
+        boolean needsTurns = queues.keySet().stream().anyMatch(TaskQueue::keyed)
+                || parts.stream().anyMatch(part -> under(part.locks(), queues).size() > 1);
+        return new ControlledClaim(connections, lanes, request, usage, queues, needsTurns).run(signals);
     }
 
     /** Returns whether each requested task takes the same kind of place in the limit, whatever its name and key. */

@@ -1,11 +1,14 @@
 package org.hatask.internal.jdbc.claim;
 
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import org.hatask.internal.jdbc.SqlCallback;
+import java.util.stream.Collectors;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.statements.ControlTable;
 import org.hatask.internal.jdbc.statements.Sql;
@@ -31,10 +34,18 @@ final class ControlLocks {
 
     private static final int FAILURES_BEFORE_WARNING = 200;
 
+    /** One transaction may find missing rows, and the next one a set that is partly busy. */
+    private static final int MAX_ATTEMPTS = 3;
+
     /** Must not read the time: H2 keeps the first reading for the whole transaction, and a {@link ControlledClaim} needs a later one. */
     private static final Sql LOCK = new Sql(d -> """
             SELECT %s FROM {control} {primaryKey} WHERE cluster = {cluster} AND name IN (:names) FOR UPDATE SKIP LOCKED
             """.formatted(d.withIdleLimit("name", IDLE_SECONDS)));
+
+    /** Runs under the locks of some names, and may run again after a rollback. */
+    interface Work<T> {
+        T run(SqlSession session, Set<String> locked) throws SQLException;
+    }
 
     private final TaskStoreConnections connections;
     private final ControlTable table;
@@ -45,13 +56,25 @@ final class ControlLocks {
         table = new ControlTable(connections);
     }
 
-    /** Returns the result of the work; empty if another transaction holds one of the locks. The work may run again after a rollback. */
-    <T> Optional<T> run(Set<String> names, SqlCallback<SqlSession, T> work) {
-        Optional<T> result = tryOnce(names, work);
-        if (result.isEmpty() && table.createMissing(names)) {
-            result = tryOnce(names, work);
+    /**
+     * Locks each set of names completely or not at all, and runs the work for the sets that are not busy.
+     *
+     * @return empty if no set was locked
+     */
+    <T> Optional<T> run(List<Set<String>> sets, Work<T> work) {
+        List<Set<String>> free = new ArrayList<>(sets);
+        Optional<T> result = Optional.empty();
+        for (int attempt = 0; attempt < MAX_ATTEMPTS && result.isEmpty() && !free.isEmpty(); attempt++) {
+            result = tryOnce(free, work);
         }
-        if (result.isPresent()) {
+        for (Set<String> names : sets) {
+            recordAttempt(names, result.isPresent() && free.contains(names));
+        }
+        return result;
+    }
+
+    private void recordAttempt(Set<String> names, boolean isLocked) {
+        if (isLocked) {
             failuresInARow.remove(names);
         } else if (failuresInARow.merge(names, 1, Integer::sum) == FAILURES_BEFORE_WARNING) {
             log.warn(
@@ -60,7 +83,6 @@ final class ControlLocks {
                     OneLine.of(names.toString()),
                     connections.settings().prefix());
         }
-        return result;
     }
 
     /** Returns whether the last attempt to lock these names has failed, and another attempt will probably succeed soon. */
@@ -69,12 +91,27 @@ final class ControlLocks {
         return failures != null && failures <= USUAL_FAILURES;
     }
 
-    private <T> Optional<T> tryOnce(Set<String> names, SqlCallback<SqlSession, T> work) {
-        return connections.runInTransaction(session -> {
+    /** Runs the work, unless a row is missing or a set is only partly locked. Removes the busy sets from the list. */
+    private <T> Optional<T> tryOnce(List<Set<String>> sets, Work<T> work) {
+        Set<String> names = union(sets);
+        Set<String> missing = new HashSet<>();
+        Optional<T> result = connections.runInTransaction(session -> {
             TaskDialect.of(session).shortenIdleLimit(session, IDLE_SECONDS);
-            List<String> locked =
-                    session.query(LOCK.in(session), Map.of("names", List.copyOf(names)), row -> row.getString("name"));
-            return locked.size() < names.size() ? Optional.empty() : Optional.of(work.run(session));
+            Set<String> locked = ControlTable.selectNames(session, LOCK.in(session), names);
+            if (!locked.containsAll(names) && missing.addAll(ControlTable.missing(session, names))) {
+                return Optional.empty();
+            }
+            sets.removeIf(set -> !locked.containsAll(set));
+            // Two nodes that keep different rows of one set during their work could exclude each other again and again.
+            return sets.isEmpty() || !locked.equals(union(sets))
+                    ? Optional.empty()
+                    : Optional.of(work.run(session, locked));
         });
+        table.create(missing);
+        return result;
+    }
+
+    private static Set<String> union(List<Set<String>> sets) {
+        return sets.stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
 }

@@ -47,6 +47,7 @@ final class ControlledClaim {
     private final Instant now;
     private final LimitUsage usage;
     private final Map<TaskQueue, Instant> dueQueues;
+    private final boolean needsTurns;
     private final Set<String> takenIds = new HashSet<>();
 
     /** The lanes that are due, but have no task for this claim. */
@@ -55,17 +56,22 @@ final class ControlledClaim {
     /** The highest turn of a due lane that this claim has read or written. */
     private Instant lastTurn;
 
-    /** @param dueQueues the queues to claim from, each with the due time of its first task */
+    /**
+     * @param dueQueues the queues to claim from, each with the due time of its first task
+     * @param needsTurns false if each part is a single queue without keys, which needs no stored lane
+     */
     ControlledClaim(
             TaskStoreConnections connections,
             LaneTable laneTable,
             ClaimRequest request,
             LimitUsage usage,
-            Map<TaskQueue, Instant> dueQueues) {
+            Map<TaskQueue, Instant> dueQueues,
+            boolean needsTurns) {
         this.laneTable = laneTable;
         this.request = request;
         this.usage = usage;
         this.dueQueues = dueQueues;
+        this.needsTurns = needsTurns;
         now = laneTable.now();
         lastTurn = now;
         laneTasks = new LaneTasks(connections, laneTable.session(), request);
@@ -97,11 +103,6 @@ final class ControlledClaim {
 
     private int stillWanted() {
         return request.atMost() - laneTasks.claimed().tasks().size();
-    }
-
-    /** Returns whether lanes take turns in this claim. A single queue without keys needs no stored lane. */
-    private boolean needsTurns() {
-        return dueQueues.size() > 1 || dueQueues.keySet().stream().anyMatch(TaskQueue::keyed);
     }
 
     /** Holds what a pass has read about one lane. */
@@ -204,7 +205,7 @@ final class ControlledClaim {
             for (Visit visit : visits) {
                 if (visit.isEmpty() && visit.queue.keyed()) {
                     empty.add(visit.lane.id());
-                } else if (needsTurns() && !visit.lane.equals(visit.stored)) {
+                } else if (needsTurns && !visit.lane.equals(visit.stored)) {
                     changed.add(visit.lane);
                 }
             }
@@ -230,7 +231,7 @@ final class ControlledClaim {
                 int skipped = usage.fullKeys(queue.task()) + exhausted.size();
                 atMost = Math.max(atMost, lanesToLoad(usage.available(queue)) + skipped + 1);
             }
-            Map<TaskQueue, List<Lane>> due = needsTurns() ? laneTable.due(open, atMost) : Map.of();
+            Map<TaskQueue, List<Lane>> due = needsTurns ? laneTable.due(open, atMost) : Map.of();
             for (TaskQueue queue : open) {
                 List<Lane> lanes = due.getOrDefault(queue, List.of());
                 hasMoreLanes |= lanes.size() == atMost;

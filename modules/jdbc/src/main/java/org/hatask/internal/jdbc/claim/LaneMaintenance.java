@@ -88,8 +88,7 @@ public final class LaneMaintenance {
 
     /** Returns the result of the work. Returns false if the lock is busy; its holder applies signals too. */
     private boolean runLocked(String name, SqlCallback<LaneTable, Boolean> work) {
-        Set<String> names = Set.of(name);
-        return locks.run(names, session -> work.run(LaneTable.atCurrentTime(session, names)))
+        return locks.run(List.of(Set.of(name)), (session, names) -> work.run(LaneTable.atCurrentTime(session, names)))
                 .orElse(false);
     }
 

@@ -177,7 +177,8 @@ public final class LaneSignals {
         Map<String, List<Row>> newest = SubqueryBatch.byItem(
                 session, NEWEST_READY.in(session), Map.of(), names.stream(), task -> Map.of("task", task), Row::read);
         List<Signal> taken = new ArrayList<>();
-        for (List<Row> rows : newest.values()) {
+        for (List<Row> rows : SqlSession.partition(
+                newest.values().stream().flatMap(List::stream).toList())) {
             taken.addAll(delete(session, rows));
         }
         for (TaskQueue queue : queues) {

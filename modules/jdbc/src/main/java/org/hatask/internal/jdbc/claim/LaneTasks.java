@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.LimitUsage;
@@ -165,14 +166,16 @@ final class LaneTasks {
     /** Protects tasks from changes until the claim ends. Returns those that are unchanged and not locked by others. */
     Set<Candidate> lock(List<Candidate> tasks) throws SQLException {
         Set<Candidate> locked = new HashSet<>();
-        for (String name : request.tasks().keySet()) {
-            List<String> ids = tasks.stream()
-                    .filter(task -> task.lane().task().equals(name))
-                    .map(Candidate::id)
-                    .toList();
-            for (List<String> batch : SqlSession.partition(ids)) {
-                locked.addAll(session.query(
-                        LOCK, parameters(name, JdbcClaim.parameters(request, Map.of("ids", batch))), Candidate::read));
+        // Most names run on the same nodes, and so share a statement.
+        Map<String, List<String>> idsByOthers = tasks.stream()
+                .filter(task -> request.tasks().containsKey(task.lane().task()))
+                .collect(Collectors.groupingBy(
+                        task -> JdbcClaim.others(request, task.lane().task()),
+                        Collectors.mapping(Candidate::id, Collectors.toList())));
+        for (Map.Entry<String, List<String>> group : idsByOthers.entrySet()) {
+            for (List<String> batch : SqlSession.partition(group.getValue())) {
+                Map<String, ?> values = Map.of("ids", batch, "others", group.getKey());
+                locked.addAll(session.query(LOCK, JdbcClaim.parameters(request, values), Candidate::read));
             }
         }
         locked.retainAll(Set.copyOf(tasks));

@@ -11,7 +11,8 @@
  *   <li>The <em>lock</em> of a name or a limit is its row in the table {@code control}. No claim waits for such a lock.
  *   <li>A due task is <em>claimable</em> unless {@code JdbcClaim.claimable} keeps it from this node, for example because the task avoids
  *       the nodes on which it has failed. Such a task stays in its queue, and a claim skips a limited number of them.
- *   <li>A <em>part</em> is the share of a request that one transaction claims.
+ *   <li>A <em>part</em> is a share of a request whose queues need the same locks. Its <em>places</em> are the starts that its limits
+ *       allow now.
  *   <li>A <em>lane</em> stands for the waiting tasks of one key in one queue. Its <em>turn</em> is the time from which a claim visits it.
  *   <li>A <em>signal</em> is a row which states that a task with a key has changed. It is unrelated to the signals between nodes.
  * </ul>
@@ -21,6 +22,10 @@
  * <p>A request with only plain names is one plain claim. Otherwise {@code DueQueues} finds the queues that are due and not paused, and
  * {@code ClaimDispatcher} divides them into parts. Controlled names are in the same part only if they share a limit. Plain names need no
  * lock. The part with the higher priority goes first. Parts take turns if their priorities are equal, or if the lower one is overdue.
+ *
+ * <p>If several limits have due tasks, reads without locks estimate the places of each part. One transaction then claims the next part, and
+ * all further parts of that priority whose places still fit into the request. Many small limits thus share their round trips, and do not
+ * compete for slots. A part that could fill the request stays alone, so that other nodes can claim the other parts at the same time.
  *
  * <p>Due tasks may wait for days, for example behind a failure of their key. So after a transaction that has claimed nothing for a name, the
  * next claims first read without locks whether its limits allow a start, and whether it has a lane to serve or to wake. These reads cover
@@ -43,9 +48,9 @@
  * <h2>A controlled claim</h2>
  *
  * <ol>
- *   <li>The transaction takes the {@code ControlLocks} of the part. If one is busy, the part is skipped.
- *   <li>It counts the running tasks, and reads the last starts from the {@code RateTable}. If neither keys nor several queues compete
- *       for the limits, a plain claim takes as many tasks as the limits allow.
+ *   <li>The transaction takes the {@code ControlLocks} of its parts. It leaves out each part that has a busy lock.
+ *   <li>It counts the running tasks, and reads the last starts from the {@code RateTable}. If there is only one queue, and that queue has
+ *       no keys, a plain claim takes as many tasks as the limits allow.
  *   <li>Otherwise {@code ControlledClaim} applies the signals to the lanes. It then serves the due lanes by priority and turn, one task at
  *       a time, and moves each served lane behind the others. A lane with an overdue task takes turns with the highest priority.
  *   <li>A lane whose next task may not start yet sleeps, so that the tasks behind it cost nothing.

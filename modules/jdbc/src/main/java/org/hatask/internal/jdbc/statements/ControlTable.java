@@ -62,23 +62,36 @@ public final class ControlTable {
         this.connections = connections;
     }
 
-    /** Inserts the missing rows, and returns whether there were any. Reads first, because an insert would wait for a locked row. */
-    public boolean createMissing(Set<String> names) {
+    /** Returns the names that have no row. Unlike an insert, this read does not wait for a locked row. */
+    public static Set<String> missing(SqlSession session, Set<String> names) throws SQLException {
         Set<String> missing = new HashSet<>(names);
-        connections
-                .query(EXISTING, Map.of("names", List.copyOf(names)), row -> row.getString("name"))
-                .forEach(missing::remove);
+        missing.removeAll(selectNames(session, EXISTING, names));
+        return missing;
+    }
+
+    /** Returns the names that a query finds among its parameter {@code :names}. */
+    public static Set<String> selectNames(SqlSession session, String query, Set<String> names) throws SQLException {
+        return session.query(query, Map.of("names", List.copyOf(names)), row -> row.getString("name")).stream()
+                // MySQL also finds a corrupt row whose name has trailing spaces.
+                .map(name -> names.contains(name) ? name : name.stripTrailing())
+                .collect(Collectors.toSet());
+    }
+
+    private void createIfMissing(String name) {
+        create(connections.runAutoCommit(session -> missing(session, Set.of(name))));
+    }
+
+    public void create(Set<String> missing) {
         for (String name : missing) {
             connections.runInTransaction(session -> {
                 session.insertIfAbsent(CREATE, Map.of("name", name));
                 return name;
             });
         }
-        return !missing.isEmpty();
     }
 
     public void setPaused(String task, boolean paused) {
-        createMissing(Set.of(task));
+        createIfMissing(task);
         connections.update(SET_PAUSED, Map.of("name", task, "paused", paused));
     }
 
@@ -90,7 +103,7 @@ public final class ControlTable {
     }
 
     public void setRetention(String task, @Nullable Duration retention) {
-        createMissing(Set.of(task));
+        createIfMissing(task);
         Object millis = SqlSession.nullable(retention == null ? null : retention.toMillis(), Types.BIGINT);
         connections.update(SET_RETENTION, Map.of("name", task, "millis", millis));
     }
@@ -122,7 +135,7 @@ public final class ControlTable {
     }
 
     public void setOverride(String name, @Nullable LimitOverride override) {
-        createMissing(Set.of(name));
+        createIfMissing(name);
         Rate rate = override == null ? null : override.rate();
         Map<String, ?> values = Map.of(
                 "name", name,

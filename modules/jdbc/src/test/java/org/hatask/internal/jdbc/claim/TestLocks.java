@@ -1,5 +1,6 @@
 package org.hatask.internal.jdbc.claim;
 
+import java.util.List;
 import java.util.Set;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
@@ -11,6 +12,6 @@ public final class TestLocks {
     private TestLocks() {}
 
     public static void hold(TaskStoreConnections connections, String name, SqlCallback<SqlSession, Boolean> work) {
-        new ControlLocks(connections).run(Set.of(name), work);
+        new ControlLocks(connections).run(List.of(Set.of(name)), (session, locked) -> work.run(session));
     }
 }

@@ -213,6 +213,39 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(runNext(limits)).containsExactly(mail);
     }
 
+    @ParameterizedTest
+    @CsvSource({"a", "mail"})
+    void aBusyLimitIsLeftOutOfASharedTransaction(String busy) {
+        TaskLimit[] limits = {limit(busy, "mail"), limit("b", "bill"), limit("c", "plain")};
+        String mail = submit("mail", null);
+        List<String> others = List.of(submit("bill", null), submit("plain", null));
+
+        assertThat(whileLocked(busy, () -> runNext(limits))).hasSameElementsAs(others);
+        assertThat(runNext(limits)).containsExactly(mail);
+    }
+
+    @Test
+    void corruptRowsOfOneLimitDoNotDelayAnotherLimit() {
+        jdbc.update("INSERT INTO ha_control (cluster, name) VALUES ('shop', 'a ')");
+        jdbc.update("UPDATE ha_task SET attempts = 'x' WHERE id = ?", submit("mail", null));
+        String bill = submit("bill", null);
+
+        assertThat(runNext(limit("a", "mail"), limit("b", "bill"))).containsExactly(bill);
+    }
+
+    @Test
+    void limitsThatDoNotFitIntoOneRequestTakeTurnsWhateverTheirNumberOfKeys() {
+        IntStream.range(0, 3).forEach(i -> submit("mail", "key" + i));
+        submit("bill", null);
+        ClaimRequest one = request(limit("a", "mail"), limit("b", "bill")).narrowedTo(Set.of("mail", "bill"), 1);
+
+        List<TaskRecord> claimed = new ArrayList<>(store.claim(one));
+        succeed(claimed);
+        claimed.addAll(store.claim(one));
+
+        assertThat(claimed).extracting(TaskRecord::task).containsExactlyInAnyOrder("mail", "bill");
+    }
+
     @Test
     void aLimitWithoutKeysNeedsNoLanesAndFewStatements() {
         TaskLimit five = new TaskLimit("mail", Set.of("mail"), 5, null, false, false);
@@ -280,7 +313,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
-    void aClaimLocksOneLimitAtATime() {
+    void aClaimLocksOnePriorityAtATime() {
         TaskLimit[] limits = {limit("a", "mail"), limit("b", "bill")};
         submit("bill", "key");
         runNext(limits);
