@@ -43,25 +43,27 @@ record Director(
         switch (round.situation()) {
             case BURST, PRIORITY -> clients.whilePaused(round.programs().get(0).task(), this::submitAll);
             case BAD_NODE -> faults.during(Fault.Kind.BREAK_NODE, round.node(), this::submitInAStream);
-            case RATE, EXPIRY -> submitAll();
+            case RATE, SEVERAL_LIMITS, EXPIRY -> submitAll();
+            case CONTENDED_ORDER, CONTENDED_LIMIT -> submitBehindABacklog();
+            case REPLACED_CHECKPOINT -> replaceInTheSnooze();
             case RUN_NOW -> runWaitingTasksNow();
             case CANCELLED_COMMIT -> cancelJustBeforeTheCommit();
             case FAILED_PARENT -> operator.withoutRetries(this::leaveFailed);
-            case HANGING_TASK -> {
-                submitAll();
-                awaitEach(program -> hasEnded(program)
-                        || events(program).filter(Event::timedOut).count() > SLICES_OF_A_HANG);
-            }
+            case HANGING_TASK, SLOT_AFTER_HANG -> hangAndThenFillTheSlots();
             case SUPERSEDED_HERE -> {
                 submitAll();
                 awaitEach(this::hasStartedAgain);
             }
-            case CRASH -> strikeAt(Kind.WORKING, Fault.Kind.KILL_NODE);
+            case CRASH, CRASH_WITHOUT_RERUN -> strikeAt(Kind.WORKING, Fault.Kind.KILL_NODE);
             case SHUTDOWN -> strikeAt(Kind.STEP_STARTED, Fault.Kind.STOP_NODE);
             case SUPERSEDED_ELSEWHERE -> strikeAt(Kind.WORKING, Fault.Kind.FREEZE_NODE);
             case CUT_OFF_LIMIT, CUT_OFF_STEP -> strikeAt(Kind.WORKING, Fault.Kind.CUT_OFF_NODE);
         }
         round.programs().forEach(program -> new Gate(directory, program).open());
+        awaitEndOfWork();
+    }
+
+    private void awaitEndOfWork() {
         awaitSample(tasks -> tasks.isEmpty() || tasks.stream().anyMatch(task -> task.attempts() > ATTEMPTS_IN_VAIN));
     }
 
@@ -77,6 +79,40 @@ record Director(
             clients.submit(submit, round.node()).join();
             Polling.pause(STREAM_GAP);
         }
+    }
+
+    /** Submits a range of the programs one after the other, so that the checker knows the order of their commits. */
+    private void submitInTurn(int from, int to) {
+        round.submissions()
+                .subList(from, to)
+                .forEach(submit -> clients.submit(submit, round.node()).join());
+    }
+
+    /** The first half keeps all nodes claiming while the second half arrives. */
+    private void submitBehindABacklog() {
+        int all = round.submissions().size();
+        clients.whilePaused(round.programs().get(0).task(), () -> submitInTurn(0, all / 2));
+        submitInTurn(all / 2, all);
+    }
+
+    private void replaceInTheSnooze() {
+        submitInTurn(0, 1);
+        awaitSample(tasks -> tasks.stream().noneMatch(StoredTask::due));
+        submitInTurn(1, 2);
+    }
+
+    /** The later tasks hold their slots until all of them run. If the hanging attempt has not returned its slot, one of them waits. */
+    private void hangAndThenFillTheSlots() {
+        Program hanging = round.programs().get(0);
+        submitInTurn(0, 1);
+        Polling.until(
+                PATIENCE,
+                () -> hasEnded(hanging)
+                        || events(hanging).filter(Event::timedOut).count() > SLICES_OF_A_HANG);
+        new Gate(directory, hanging).open();
+        awaitEndOfWork();
+        submitInTurn(1, round.submissions().size());
+        awaitEach(program -> has(program, Kind.WORKING));
     }
 
     private void runWaitingTasksNow() {

@@ -23,7 +23,15 @@ class ProgramsIT {
 
     /** These rounds are short, and depend most on the SQL of a database. */
     private static final Set<Situation> OF_THE_DIALECT = EnumSet.of(
-            Situation.BURST, Situation.RATE, Situation.PRIORITY, Situation.CANCELLED_COMMIT, Situation.SUPERSEDED_HERE);
+            Situation.BURST,
+            Situation.RATE,
+            Situation.SEVERAL_LIMITS,
+            Situation.CONTENDED_ORDER,
+            Situation.CONTENDED_LIMIT,
+            Situation.REPLACED_CHECKPOINT,
+            Situation.PRIORITY,
+            Situation.CANCELLED_COMMIT,
+            Situation.SUPERSEDED_HERE);
 
     @Test
     @Extended

@@ -93,6 +93,36 @@ public class ProgramTasks {
         interpreter.run(program);
     }
 
+    @HaTask(name = "AIMED_OTHER_RATE", delivery = DURABLE)
+    public void aimedOtherRate(String unusedKey, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "AIMED_ORDERED_A", delivery = DURABLE)
+    public void aimedOrderedA(@TaskKey String key, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "AIMED_ORDERED_B", delivery = DURABLE)
+    public void aimedOrderedB(@TaskKey String key, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "AIMED_PER_KEY_A", delivery = DURABLE)
+    public void aimedPerKeyA(@TaskKey String key, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "AIMED_PER_KEY_B", delivery = DURABLE)
+    public void aimedPerKeyB(@TaskKey String key, Program program) {
+        interpreter.run(program);
+    }
+
+    @HaTask(name = "AIMED_WITHOUT_RERUN", delivery = DURABLE)
+    public void aimedWithoutRerun(String unusedKey, Program program) {
+        interpreter.run(program);
+    }
+
     @HaTask(name = "AIMED_TIMEOUT", delivery = DURABLE)
     public void aimedTimeout(String unusedKey, Program program) {
         interpreter.run(program);

@@ -33,7 +33,7 @@ record FailurePromises(History history, List<Violation> violations) {
                     // A frozen node that returns takes its task out of the parking, which resets nothing.
                     before = failure.reason() == Reason.PARKED ? before : failure.attempts();
                 }
-                history.attemptsOfTask(task.id()).forEach(attempt -> aLostTaskFailsIfItSaysSo(declaration, attempt));
+                history.attemptsOfTask(task.id()).forEach(this::aLostTaskFailsIfItSaysSo);
                 aTaskGetsNoMoreThanItsAttempts(declaration, task);
             });
         }
@@ -167,12 +167,19 @@ record FailurePromises(History history, List<Violation> violations) {
                                 attempt.startedAt(), attempt.process().lastSeenAt()));
     }
 
+    /** An attempt with a timeout may have timed out before its node was lost. */
+    boolean mustFailWithItsNode(Attempt attempt) {
+        Declaration declaration = history.declaration(attempt);
+        return declaration.onNodeLoss() == NodeLoss.FAIL
+                && attempt.end().isEmpty()
+                && declaration.timeout().isEmpty();
+    }
+
     /** A replacement and a manual retry start such a task again on purpose. */
-    private void aLostTaskFailsIfItSaysSo(Declaration declaration, Attempt attempt) {
+    private void aLostTaskFailsIfItSaysSo(Attempt attempt) {
         boolean startedAgain = history.attemptsOf(history.program(attempt)).stream()
                 .anyMatch(other -> other.number() > attempt.number());
-        boolean wasLost = attempt.end().isEmpty() && declaration.timeout().isEmpty();
-        if (declaration.onNodeLoss() == NodeLoss.FAIL && wasLost && startedAgain && !history.hasFailedAfter(attempt)) {
+        if (mustFailWithItsNode(attempt) && startedAgain && !history.hasFailedAfter(attempt)) {
             violations.add(Violation.of(
                     "With onNodeLoss = FAIL, a task that loses its node does not start again.",
                     attempt + " was lost.",

@@ -25,8 +25,7 @@ record FlowControlPromises(History history, List<Violation> violations) {
     void check() {
         history.attempts().stream()
                 .filter(attempt -> history.declaration(attempt).limit().isPresent())
-                .collect(groupingBy(
-                        attempt -> limit(attempt).scope(history.program(attempt).key())))
+                .collect(groupingBy(attempt -> history.scope(history.program(attempt))))
                 .values()
                 .forEach(this::aConcurrencyHoldsInTheWholeCluster);
         aRateHoldsInTheWholeCluster();
@@ -34,7 +33,7 @@ record FlowControlPromises(History history, List<Violation> violations) {
                 .filter(submission -> history.declaration(submission.program()).isOrdered())
                 // Such a submission may keep the place of an earlier one.
                 .filter(submission -> submission.operation().idempotencyKey().isEmpty())
-                .collect(groupingBy(submission -> submission.program().key()))
+                .collect(groupingBy(submission -> history.scope(submission.program())))
                 .values()
                 .forEach(this::aKeyRunsInTheOrderOfItsCommits);
         history.attempts().stream()

@@ -2,7 +2,10 @@ package org.hatask.campaign.programs.check;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
@@ -10,11 +13,13 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.campaign.programs.history.Answer;
 import org.hatask.campaign.programs.history.Attempt;
+import org.hatask.campaign.programs.history.Claims;
 import org.hatask.campaign.programs.history.Event;
 import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
 import org.hatask.campaign.programs.history.Recording;
+import org.hatask.campaign.programs.history.Submission;
 import org.hatask.campaign.programs.scenario.Declaration;
 import org.hatask.campaign.programs.scenario.Fault;
 import org.hatask.campaign.programs.scenario.Instruction;
@@ -26,6 +31,9 @@ public record Situations(History history) {
 
     private static final int TASKS_OF_A_BURST = 20;
     private static final int SAMPLES_OF_A_FAILURE = 3;
+
+    /** Only a few of the claims that take a key from another node coincide with a claim of that node. */
+    private static final int MOVES_OF_CONTENDED_KEYS = 40;
 
     /** The time after a timeout in which the next attempt becomes due. */
     private static final long NEXT_ATTEMPT_IS_DUE = SECONDS.toNanos(5);
@@ -51,15 +59,23 @@ public record Situations(History history) {
             case BURST -> history.recording().pauses().stream().filter(this::releasedABurstToTwoNodes);
             case BAD_NODE -> faults(Fault.Kind.BREAK_NODE).filter(this::metEnoughWork);
             case RATE -> new Rates(history).heldBack();
+            case SEVERAL_LIMITS -> limitsOfEachClaim().filter(limits -> limits.size() > 1);
+            case CONTENDED_ORDER -> contendedLimits().filter(Declaration.Limit::ordered);
+            case CONTENDED_LIMIT -> contendedLimits().filter(Declaration.Limit::perKey);
             case PRIORITY -> new DuePromises(history, List.of()).overtakings();
             case RUN_NOW -> new DuePromises(history, List.of()).shortenedWaits();
+            case REPLACED_CHECKPOINT -> superseded(Situations::wasReplacedAfterACheckpoint);
             case EXPIRY -> new SubmissionPromises(history, List.of()).endsAfterExpiry();
             case CANCELLED_COMMIT -> history.answers(Operation.Cancel.class).filter(this::metACommit);
             case FAILED_PARENT -> history.attempts().stream().filter(this::leftAFailedParent);
             case HANGING_TASK -> history.attempts().stream().filter(this::heldHalfOfTheSlots);
+            case SLOT_AFTER_HANG ->
+                history.attempts().stream().filter(this::heldHalfOfTheSlots).filter(this::allSlotsWereNeededAfter);
             case SUPERSEDED_HERE ->
                 superseded((old, next) -> old.process() == next.process() && triedToWrite(old, next));
             case CRASH -> superseded(this::movedAtACrash);
+            case CRASH_WITHOUT_RERUN ->
+                history.attempts().stream().filter(new FailurePromises(history, List.of())::mustFailWithItsNode);
             case SHUTDOWN -> history.attempts().stream().filter(Situations::ranStepsIntoAShutdown);
             case SUPERSEDED_ELSEWHERE ->
                 superseded((old, next) -> old.process() != next.process() && triedToWrite(old, next));
@@ -85,6 +101,42 @@ public record Situations(History history) {
                         .filter(promises::anotherNodeHadRoom)
                         .count()
                 > BadNodePromises.FAILURES_UNTIL_LEFT_OUT;
+    }
+
+    /** The tasks of one claim have the same node and the same stored time. Looks only at first attempts. */
+    private Stream<Set<Declaration.Limit>> limitsOfEachClaim() {
+        record Claim(String node, long millis) {}
+        Map<Claim, Set<Declaration.Limit>> limits = new HashMap<>();
+        for (Claims claims : history.recording().claims()) {
+            Optional<Attempt> first = history.attempt(claims.taskId(), 1);
+            if (first.isPresent() && !claims.millis().isEmpty()) {
+                Claim claim = new Claim(first.get().node(), claims.millis().get(0));
+                Set<Declaration.Limit> ofClaim = limits.computeIfAbsent(claim, absent -> new HashSet<>());
+                history.declaration(first.get()).limit().ifPresent(ofClaim::add);
+            }
+        }
+        return limits.values().stream();
+    }
+
+    /** Returns the limits under which the next task of a scope has often started on another node. */
+    private Stream<Declaration.Limit> contendedLimits() {
+        Map<String, String> lastNodes = new HashMap<>();
+        Map<Declaration.Limit, Integer> moves = new HashMap<>();
+        for (Attempt attempt : history.attempts()) {
+            Declaration declaration = history.declaration(attempt);
+            if (declaration.holdsALimit() && attempt.heldItsLimit()) {
+                String lastNode = lastNodes.put(history.scope(history.program(attempt)), attempt.node());
+                if (lastNode != null && !lastNode.equals(attempt.node())) {
+                    moves.merge(declaration.limit().orElseThrow(), 1, Integer::sum);
+                }
+            }
+        }
+        return moves.keySet().stream().filter(limit -> moves.get(limit) >= MOVES_OF_CONTENDED_KEYS);
+    }
+
+    private static boolean wasReplacedAfterACheckpoint(Attempt old, Attempt next) {
+        return old.events(Kind.CHECKPOINT_STORED).findAny().isPresent()
+                && !old.program().equals(next.program());
     }
 
     /** A node that has already stopped the attempt rolls it back without asking the store. */
@@ -116,6 +168,19 @@ public record Situations(History history) {
                 && attempt.events().stream()
                         .filter(Event::timedOut)
                         .anyMatch(event -> attempt.endedAt() - event.time() > NEXT_ATTEMPT_IS_DUE);
+    }
+
+    /** Only a task that holds its slot lets another task wait long enough for the checker. */
+    private boolean allSlotsWereNeededAfter(Attempt hanging) {
+        Declaration declaration = history.declaration(hanging);
+        return history.submissions()
+                        .filter(submission -> submission.answer().wasAccepted()
+                                && submission.commitTime().from() > hanging.endedAt())
+                        .map(Submission::program)
+                        .filter(program -> program.task().equals(declaration.name()))
+                        .filter(program -> program.instructions().stream().anyMatch(Instruction.Hold.class::isInstance))
+                        .count()
+                >= declaration.slots();
     }
 
     /**

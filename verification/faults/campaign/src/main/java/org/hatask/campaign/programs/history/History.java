@@ -124,6 +124,11 @@ public final class History {
                 .findFirst();
     }
 
+    /** Returns the {@linkplain Declaration.Limit#scope scope} of a program whose task has a limit. */
+    public String scope(Program program) {
+        return declaration(program).limit().orElseThrow().scope(program.key());
+    }
+
     /** Returns the task as it was at the end of the run. */
     public Optional<StoredTask> task(String taskId) {
         return Optional.ofNullable(tasks.get(taskId));

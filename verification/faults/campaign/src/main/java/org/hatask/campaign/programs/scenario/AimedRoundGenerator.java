@@ -30,6 +30,9 @@ final class AimedRoundGenerator {
 
     private static final Duration LONG_DELAY = Duration.ofSeconds(45);
 
+    /** More keys than one node has slots for, and so few that simultaneous claims want the same ones. */
+    private static final int CONTENDED_KEYS = 6;
+
     private final Dice dice;
     private final String node;
     private int generated;
@@ -40,16 +43,32 @@ final class AimedRoundGenerator {
     }
 
     List<Declaration> declarations() {
+        Limit order = new Limit("contendedorder", 0, 0, false, true);
+        Limit perKey = new Limit("contendedlimit", 1, 0, true, false);
         return List.of(
                 onAnyNode(Method.AIMED, 3, 8),
                 onAnyNode(Method.AIMED_TRANSACTIONAL, 3, 4),
                 onAnyNode(Method.AIMED_BAD_NODE, 2, 8),
                 new Declaration(
                         Method.AIMED_PARENT, Role.ANY, 1, NodeLoss.RERUN, Optional.empty(), 2, Optional.empty(), true),
-                limited(Method.AIMED_SINGLE, new Limit("single", 1, 0, false, false)),
+                limited(Method.AIMED_SINGLE, 4, new Limit("single", 1, 0, false, false)),
                 // A slow machine would never reach a higher rate.
-                limited(Method.AIMED_RATE, new Limit("rate", 0, dice.between(2, 3), false, false)),
-                limited(Method.AIMED_KEYED_RATE, new Limit("keyedrate", 0, 2, true, false)),
+                limited(Method.AIMED_RATE, 4, new Limit("rate", 0, dice.between(2, 3), false, false)),
+                limited(Method.AIMED_KEYED_RATE, 4, new Limit("keyedrate", 0, 2, true, false)),
+                limited(Method.AIMED_OTHER_RATE, 4, new Limit("otherrate", 0, 2, false, false)),
+                limited(Method.AIMED_ORDERED_A, 2, order),
+                limited(Method.AIMED_ORDERED_B, 2, order),
+                limited(Method.AIMED_PER_KEY_A, 2, perKey),
+                limited(Method.AIMED_PER_KEY_B, 2, perKey),
+                new Declaration(
+                        Method.AIMED_WITHOUT_RERUN,
+                        Role.ANY,
+                        3,
+                        NodeLoss.FAIL,
+                        Optional.empty(),
+                        2,
+                        Optional.empty(),
+                        false),
                 timed(Method.AIMED_TIMEOUT, 8),
                 timed(Method.AIMED_HANGING, 2));
     }
@@ -59,8 +78,8 @@ final class AimedRoundGenerator {
                 method, Role.ANY, attempts, NodeLoss.RERUN, Optional.empty(), slots, Optional.empty(), false);
     }
 
-    private static Declaration limited(Method method, Limit limit) {
-        return new Declaration(method, Role.ANY, 3, NodeLoss.RERUN, Optional.empty(), 4, Optional.of(limit), false);
+    private static Declaration limited(Method method, int slots, Limit limit) {
+        return new Declaration(method, Role.ANY, 3, NodeLoss.RERUN, Optional.empty(), slots, Optional.of(limit), false);
     }
 
     /** The role keeps the next attempt on the node of the attempt that has timed out. */
@@ -87,20 +106,24 @@ final class AimedRoundGenerator {
         return switch (situation) {
             case BURST -> times(150, i -> submit(Method.AIMED, new Work(dice.between(20, 120), OnInterrupt.THROW)));
             case BAD_NODE -> times(100, i -> submit(Method.AIMED_BAD_NODE));
-            case RATE -> times(21, i -> submit(i % 3 == 0 ? Method.AIMED_RATE : Method.AIMED_KEYED_RATE));
+            case RATE, SEVERAL_LIMITS -> times(7, i -> underSeveralLimits()).flatMap(List::stream);
+            case CONTENDED_ORDER -> onFewKeys(Method.AIMED_ORDERED_A, Method.AIMED_ORDERED_B);
+            case CONTENDED_LIMIT -> onFewKeys(Method.AIMED_PER_KEY_A, Method.AIMED_PER_KEY_B);
             case PRIORITY -> times(10, i -> submit(program(Method.AIMED_SINGLE), Duration.ZERO, dice.between(-2, 2)));
             case RUN_NOW ->
                 Stream.of(
                         submit(program(Method.AIMED), LONG_DELAY, 0),
                         submit(program(Method.AIMED_KEYED_RATE), LONG_DELAY, 0),
                         submit(Method.AIMED, new Snooze(1, (int) LONG_DELAY.toMillis())));
+            case REPLACED_CHECKPOINT -> snoozeAndReplacement();
             case EXPIRY -> Stream.of(new Snooze(1, 0), new Throw(1)).map(this::afterItsTimeToLive);
             case CANCELLED_COMMIT -> times(4, i -> submit(Method.AIMED_TRANSACTIONAL, new Write(), new Hold(0)));
             case FAILED_PARENT ->
                 Stream.of(submit(Method.AIMED_PARENT, new Instruction.Submit(program(Method.AIMED)), new Throw(1)));
-            case HANGING_TASK -> Stream.of(submit(Method.AIMED_HANGING, new Hold(0)));
+            case HANGING_TASK, SLOT_AFTER_HANG -> times(3, i -> submit(Method.AIMED_HANGING, new Hold(0)));
             case SUPERSEDED_HERE -> writes().map(write -> submit(Method.AIMED_TIMEOUT, new Hold(1000), write));
-            case CRASH -> Stream.of(submit(Method.AIMED, new Hold(0)));
+            case CRASH -> Stream.of(submit(Method.AIMED, new Hold(0)), holdWithoutRerun());
+            case CRASH_WITHOUT_RERUN -> Stream.of(holdWithoutRerun());
             case SHUTDOWN -> times(2, i -> submit(Method.AIMED, seriesOfSteps(i == 0)));
             case SUPERSEDED_ELSEWHERE ->
                 Stream.concat(
@@ -109,6 +132,41 @@ final class AimedRoundGenerator {
             case CUT_OFF_LIMIT -> Stream.of(submit(Method.AIMED_SINGLE, new Hold(0)), holdBeforeAStep());
             case CUT_OFF_STEP -> Stream.of(holdBeforeAStep());
         };
+    }
+
+    private List<Submit> underSeveralLimits() {
+        return List.of(
+                submit(Method.AIMED_RATE),
+                submit(Method.AIMED_OTHER_RATE),
+                submit(Method.AIMED_KEYED_RATE),
+                submit(Method.AIMED_KEYED_RATE),
+                submit(Method.AIMED_SINGLE, new Work(300, OnInterrupt.THROW)));
+    }
+
+    /** Two names and two priorities give each key several lanes, which one lock must guard together. */
+    private Stream<Submit> onFewKeys(Method usual, Method other) {
+        return times(240, i -> {
+            String key = "k" + dice.between(1, CONTENDED_KEYS);
+            Program program =
+                    program(i % 4 < 3 ? usual : other, key, new Work(dice.between(20, 80), OnInterrupt.THROW));
+            return submit(program, Duration.ZERO, dice.chance(0.1) ? 1 : 0);
+        });
+    }
+
+    /** Both programs begin alike, so the second one would skip work if it got the step or the checkpoint of the first one. */
+    private Stream<Submit> snoozeAndReplacement() {
+        Step step = new Step(0, 0, dice.chance(0.5));
+        Checkpoint checkpoint = new Checkpoint(dice.chance(0.5));
+        Program snoozing = program(Method.AIMED, step, checkpoint, new Snooze(1, (int) LONG_DELAY.toMillis()));
+        Optional<String> key = Optional.of(snoozing.id());
+        return Stream.of(snoozing, program(Method.AIMED, step, checkpoint))
+                .map(program -> new Submit(
+                        Duration.ZERO, program, Transaction.NONE, Duration.ZERO, 0, Optional.empty(), key, true));
+    }
+
+    /** Also a part of the round for the crash, so that one kill usually meets both situations. */
+    private Submit holdWithoutRerun() {
+        return submit(Method.AIMED_WITHOUT_RERUN, new Hold(0));
     }
 
     /** Also a part of the round for the limit, so that one cut usually meets both situations. */
@@ -161,6 +219,10 @@ final class AimedRoundGenerator {
     }
 
     private Program program(Method method, Instruction... instructions) {
-        return new Program("a" + ++generated, method.name(), "k" + dice.between(1, 2), List.of(instructions));
+        return program(method, "k" + dice.between(1, 2), instructions);
+    }
+
+    private Program program(Method method, String key, Instruction... instructions) {
+        return new Program("a" + ++generated, method.name(), key, List.of(instructions));
     }
 }

@@ -51,6 +51,12 @@ public record Declaration(
         AIMED_SINGLE(false, false),
         AIMED_RATE(false, false),
         AIMED_KEYED_RATE(false, true),
+        AIMED_OTHER_RATE(false, false),
+        AIMED_ORDERED_A(false, true),
+        AIMED_ORDERED_B(false, true),
+        AIMED_PER_KEY_A(false, true),
+        AIMED_PER_KEY_B(false, true),
+        AIMED_WITHOUT_RERUN(false, false),
         AIMED_TIMEOUT(false, false),
         AIMED_HANGING(false, false);
 
