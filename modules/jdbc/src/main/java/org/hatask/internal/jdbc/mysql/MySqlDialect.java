@@ -250,6 +250,11 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
     }
 
     @Override
+    public int setsPerCount() {
+        return 8;
+    }
+
+    @Override
     public String hash(String text) {
         return "CRC32(" + text + ")";
     }
@@ -273,6 +278,19 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         session.update(insert, row);
         return session.query("SELECT LAST_INSERT_ID()", Map.of(), result -> result.getLong(1))
                 .get(0);
+    }
+
+    @Override
+    public void setPositions(SqlSession session, Map<String, Long> positions) throws SQLException {
+        for (List<String> ids : SqlSession.partition(List.copyOf(positions.keySet()))) {
+            session.update(
+                    "UPDATE {tasks} {primaryKey} SET place = ELT(FIELD(id, :ids), :places) WHERE id IN (:ids)",
+                    Map.of(
+                            "ids",
+                            ids,
+                            "places",
+                            ids.stream().map(positions::get).toList()));
+        }
     }
 
     /**

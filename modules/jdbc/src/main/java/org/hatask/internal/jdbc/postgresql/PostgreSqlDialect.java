@@ -282,6 +282,11 @@ public final class PostgreSqlDialect
     }
 
     @Override
+    public boolean usesLateralJoins() {
+        return true;
+    }
+
+    @Override
     public String forEachSet(String query, List<Map<String, ?>> sets, Map<String, Object> parameters) {
         List<String> arrays = new ArrayList<>();
         List<String> columns = new ArrayList<>();

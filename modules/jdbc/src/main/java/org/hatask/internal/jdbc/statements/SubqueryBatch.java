@@ -76,9 +76,10 @@ public final class SubqueryBatch {
             List<K> chunk = items.subList(from, Math.min(items.size(), from + dialect.setsPerCount()));
             List<Map<String, ?>> sets = chunk.stream().map(ofItem).toList();
             Map<String, Object> parameters = new HashMap<>(common);
-            String sql = chunk.size() == 1
-                    ? union(query, sets, parameters)
-                    : dialect.withPlannerSettings(dialect.forEachSet(query, sets, parameters));
+            // The union is not padded, because each copy of the query would read its rows again.
+            String sql = chunk.size() > 1 && dialect.usesLateralJoins()
+                    ? dialect.withPlannerSettings(dialect.forEachSet(query, sets, parameters))
+                    : union("SELECT * FROM (" + query + ") item", sets, parameters);
             rows.addAll(connections.query(sql, parameters, row -> mapper.map(chunk.get(row.getInt("slot")), row)));
         }
         return rows;

@@ -90,6 +90,11 @@ public interface TaskDialect extends Dialect {
         return column;
     }
 
+    /** Returns whether {@link #forEachSet} and {@link #skipThroughNames} repeat their query inside the database, with a lateral join. */
+    default boolean usesLateralJoins() {
+        return false;
+    }
+
     /** Returns for how many sets of parameters {@link #forEachSet} can repeat a query. */
     default int maxParameterSets() {
         return 32;
@@ -120,16 +125,19 @@ public interface TaskDialect extends Dialect {
         List<T> rows = new ArrayList<>();
         String previous = "";
         while (true) {
-            // With only "task > :previous", H2 would read every index entry of the previous name.
-            Map<String, ?> after = Map.of("previous", previous, "from", previous + '\u0001');
-            List<Map.Entry<String, T>> next =
-                    session.query(nextName, after, row -> Map.entry(row.getString("task"), mapper.run(row)));
+            List<Map.Entry<String, T>> next = session.query(
+                    nextName, afterName(previous), row -> Map.entry(row.getString("task"), mapper.run(row)));
             if (next.isEmpty()) {
                 return rows;
             }
             previous = next.get(0).getKey();
             rows.add(next.get(0).getValue());
         }
+    }
+
+    /** Returns the parameters of the search for the next name. With only {@code task > :previous}, H2 would read all entries of that name. */
+    static Map<String, ?> afterName(String previous) {
+        return Map.of("previous", previous, "from", previous + '\u0001');
     }
 
     /** Runs a query, whose only parameter is {@code :task}, for each name that {@link #skipThroughNames} finds. */
@@ -174,6 +182,14 @@ public interface TaskDialect extends Dialect {
     /** Inserts a row, and returns its generated {@code id}. */
     default long insertWithId(SqlSession session, String insert, Map<String, ?> row) throws SQLException {
         return session.query(insert, row, result -> result.getLong(1)).get(0);
+    }
+
+    /** Sets the positions of tasks that this transaction has inserted, by their ids. Waits for the lock of no other row. */
+    default void setPositions(SqlSession session, Map<String, Long> positions) throws SQLException {
+        session.batch(
+                "UPDATE {tasks} SET place = :place WHERE id = :id",
+                positions.entrySet(),
+                each -> Map.of("id", each.getKey(), "place", each.getValue()));
     }
 
     /** Deletes tasks that this transaction has locked, from {@code {tasks}} or {@code {history}}. Waits for the lock of no other row. */

@@ -11,9 +11,13 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,8 +56,11 @@ import org.slf4j.event.Level;
  *
  * <p>The statements are templates with
  * the placeholders of {@code TaskTables}.
+ *
+ * @param lastNames the last result of each search for names. It only makes the next search faster, and cannot change its result
  */
-record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
+record TaskQueries(
+        TaskStoreConnections connections, CorruptRowQuarantine quarantine, Map<String, Set<String>> lastNames) {
 
     private static final Logger log = LoggerFactory.getLogger(TaskQueries.class);
 
@@ -170,6 +177,10 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
 
     private static final String RUNNING_CLUSTERS =
             "SELECT DISTINCT cluster FROM {workers} WHERE recover_after IS NULL AND lease_until > {now}";
+
+    TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quarantine) {
+        this(connections, quarantine, new ConcurrentHashMap<>());
+    }
 
     /** Lets a query take its name and priority from an item of a {@link SubqueryBatch}. */
     private static String ofItem(String query) {
@@ -345,8 +356,33 @@ record TaskQueries(TaskStoreConnections connections, CorruptRowQuarantine quaran
     /** Returns the names of the tasks in these states. */
     private List<String> names(Collection<TaskState> states) {
         String nextName = firstName(inEach(states, NEXT_NAME.in(connections)));
+        if (!connections.dialect().usesLateralJoins()) {
+            return skipFromLastNames(nextName);
+        }
         return connections.runAutoCommit(
                 session -> TaskDialect.of(session).skipThroughNames(session, nextName, row -> row.getString("task")));
+    }
+
+    /** Skips on from all names of the last search together, so that only a new name costs a round trip of its own. */
+    private List<String> skipFromLastNames(String nextName) {
+        String query = "SELECT # AS slot, task FROM (%s) f".formatted(nextName.replaceAll(":from|:previous", "$0#"));
+        Set<String> visited = new HashSet<>(lastNames.getOrDefault(nextName, Set.of()));
+        visited.add("");
+        Set<String> names = new TreeSet<>();
+        List<String> starts = List.copyOf(visited);
+        while (!starts.isEmpty()) {
+            List<String> found = SubqueryBatch.inChunks(
+                    connections,
+                    query,
+                    Map.of(),
+                    starts,
+                    TaskDialect::afterName,
+                    (start, row) -> row.getString("task"));
+            names.addAll(found);
+            starts = found.stream().filter(visited::add).toList();
+        }
+        lastNames.put(nextName, names);
+        return List.copyOf(names);
     }
 
     private static String firstName(String union) {

@@ -18,8 +18,6 @@ import org.hatask.internal.jdbc.statements.TaskDialect;
  */
 public final class CommitOrder {
 
-    private static final String SET_POSITION = "UPDATE {tasks} SET place = :place WHERE id = :id";
-
     private CommitOrder() {}
 
     /** Registers tasks that the transaction has tried to insert. A task that was not inserted has no row, and changes nothing. */
@@ -42,8 +40,7 @@ public final class CommitOrder {
     private static boolean setPositions(SqlSession session, Lane.Id lane, List<String> ids) throws SQLException {
         TaskDialect.of(session).withoutTableScans(session, () -> {
             Map<String, Long> positions = LaneSignals.positions(session, new LaneSignals.Signal(lane, null), ids);
-            session.batch(
-                    SET_POSITION, positions.entrySet(), each -> Map.of("id", each.getKey(), "place", each.getValue()));
+            TaskDialect.of(session).setPositions(session, positions);
         });
         return true;
     }
