@@ -25,6 +25,8 @@ public final class Transitions {
     /**
      * Releases a task whose method was not called: RUNNING → PENDING or RETRY_WAIT, or CANCELLED if cancellation was requested.
      * Called by the worker.
+     *
+     * @param dueAgain the next due time, or the end of a cancelled task
      */
     public static TaskRecord release(TaskRecord task, Instant dueAgain) {
         requireState(task, TaskState.RUNNING);

@@ -77,8 +77,7 @@ public final class AttemptTransactions implements TransactionHook {
         this.recorder = recorder;
         this.store = store;
         this.failuresAfterCommit = failuresAfterCommit;
-        // Only a claim can save a checkpoint. Unlike the number of the attempt, the number of the claim is never used
-        // again.
+        // Only a claim can save a checkpoint. The number of an attempt can repeat, but not that of a claim.
         this.stored = claim.record().claimNo() == 1 ? Checkpoint::new : SingletonSupplier.of(this::readCheckpoint);
     }
 

@@ -326,9 +326,12 @@ public final class AttemptRunner {
     /** Releases a FINISHING task that was never started, so that any node can claim the task. */
     public void release(ClaimedTask claimed) {
         // A suspect may be released once for each other suspect, and must not wait behind the backlog each time.
-        // Nor must a task for which the other tasks of its limit may wait.
+        // Nor must a task for which the other tasks of its limit may wait. A cancelled task ends now.
         boolean keepsDueTime = claimed.record().nodeDeaths() > 0 || claimed.holdsLimit();
-        writeFinalChange(claimed, task -> Transitions.release(task, keepsDueTime ? task.dueAt() : store.now()), null);
+        writeFinalChange(
+                claimed,
+                task -> Transitions.release(task, keepsDueTime && !task.cancelRequested() ? task.dueAt() : store.now()),
+                null);
     }
 
     private void writeFinalChange(

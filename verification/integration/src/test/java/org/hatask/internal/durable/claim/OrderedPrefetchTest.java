@@ -228,13 +228,14 @@ class OrderedPrefetchTest {
 
     @Test
     void aWaitingTaskDoesNotStartAfterTheNodeHasReadItsCancellation() {
-        prefetchBehindALongTask();
+        TaskRecord waiting = prefetchBehindALongTask();
         store.change("b1", task -> Transitions.cancel(task, store.now()));
 
         run(Job.COMPARE_CLAIMS_WITH_THE_STORE);
 
         finishAllTasks();
         assertThat(STARTS).containsExactly("a1", "b2");
+        assertThat(find("b1").endedAt()).isAfter(waiting.dueAt());
     }
 
     @Test
