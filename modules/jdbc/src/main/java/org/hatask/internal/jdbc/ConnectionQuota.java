@@ -3,6 +3,8 @@ package org.hatask.internal.jdbc;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,6 +21,7 @@ public final class ConnectionQuota implements AutoCloseable {
     private final BorrowPolicy borrowPolicy;
     private final Semaphore permits;
     private final ReservedConnection reserved;
+    private final Set<Thread> holders = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean closed = new AtomicBoolean();
 
     /** The running calls, plus one until the quota is closed. Guarded by this object. */
@@ -70,10 +73,17 @@ public final class ConnectionQuota implements AutoCloseable {
         int permitCount = borrowPolicy == BorrowPolicy.RESERVED && source.borrowsFromApplication() ? size : 1;
         AcquiredConnection acquired = acquire(permitCount, timeout);
         try {
+            holders.add(Thread.currentThread());
             return acquired.runAndRelease(timeout, callback);
         } finally {
+            holders.remove(Thread.currentThread());
             permits.release(permitCount);
         }
+    }
+
+    /** Returns whether this thread has a connection of the quota. It must not ask for another, because it could wait for itself. */
+    public boolean isHeldByCurrentThread() {
+        return holders.contains(Thread.currentThread());
     }
 
     private AcquiredConnection acquire(int permitCount, Duration timeout) throws SQLException {

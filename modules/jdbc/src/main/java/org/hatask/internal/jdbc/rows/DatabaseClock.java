@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.rows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,7 @@ public final class DatabaseClock {
     private static final Duration MAX_AGE = Duration.ofSeconds(1);
 
     private final LongSupplier databaseMillis;
+    private final BooleanSupplier holdsConnection;
     private final LongSupplier nanoTime;
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile @Nullable Reading lastReading;
@@ -29,10 +31,12 @@ public final class DatabaseClock {
      * Creates a clock.
      *
      * @param databaseMillis queries the database's time
+     * @param holdsConnection whether the current thread holds a connection that the query may need, and so must use an old reading
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
-    public DatabaseClock(LongSupplier databaseMillis, LongSupplier nanoTime) {
+    public DatabaseClock(LongSupplier databaseMillis, BooleanSupplier holdsConnection, LongSupplier nanoTime) {
         this.databaseMillis = databaseMillis;
+        this.holdsConnection = holdsConnection;
         this.nanoTime = nanoTime;
     }
 
@@ -46,7 +50,7 @@ public final class DatabaseClock {
             return read();
         }
         long elapsed = nanoTime.getAsLong() - reading.nanoTime();
-        if (elapsed < MAX_AGE.toNanos() || !refreshing.compareAndSet(false, true)) {
+        if (elapsed < MAX_AGE.toNanos() || holdsConnection.getAsBoolean() || !refreshing.compareAndSet(false, true)) {
             return Instant.ofEpochMilli(reading.millis() + elapsed / 1_000_000);
         }
         try {

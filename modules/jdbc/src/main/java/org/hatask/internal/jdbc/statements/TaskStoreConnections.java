@@ -317,6 +317,11 @@ public final class TaskStoreConnections implements AutoCloseable {
         pool.checkServer();
     }
 
+    /** See {@link ConnectionQuota#isHeldByCurrentThread}. */
+    public boolean isHeldByCurrentThread() {
+        return pool.isHeldByCurrentThread();
+    }
+
     public JdbcStoreSettings settings() {
         return settings;
     }

@@ -174,7 +174,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         transaction = new ApplicationTransaction(dataSource, connections);
         // The clock uses the connections of the worker. A transaction that submits reads the clock,
         // and all connections for requests may be waiting for a lock of that transaction.
-        clock = forWorker ? new DatabaseClock(this::databaseMillis, System::nanoTime) : reserved.clock;
+        clock = forWorker
+                ? new DatabaseClock(this::databaseMillis, connections::isHeldByCurrentThread, System::nanoTime)
+                : reserved.clock;
         quarantine = new CorruptRowQuarantine(connections);
         history = new TaskHistory(connections);
         updates = new TaskUpdates(connections, quarantine);

@@ -14,7 +14,7 @@ class DatabaseClockTest {
     private long asked;
     private long answerTakes;
     private long nanos = -5 * SECOND;
-    private final DatabaseClock clock = new DatabaseClock(this::readDatabaseTime, () -> nanos);
+    private final DatabaseClock clock = new DatabaseClock(this::readDatabaseTime, () -> false, () -> nanos);
 
     private long readDatabaseTime() {
         asked++;
@@ -47,6 +47,7 @@ class DatabaseClockTest {
                     duringQuery.getAndSet(() -> {}).run();
                     return readDatabaseTime();
                 },
+                () -> false,
                 () -> nanos);
         shared.now();
         pass(1500);

@@ -5,13 +5,18 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
+import org.awaitility.Awaitility;
 import org.hatask.StoreUnavailableException;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
@@ -38,6 +43,21 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
     DataSource dataSource() {
         return new DriverManagerDataSource(
                 "jdbc:h2:mem:tasks;DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=10000;TIME ZONE=Asia/Tokyo", "sa", "");
+    }
+
+    @Test
+    void aRuleCanReadTheClockWhileItHoldsTheOnlyBorrowedConnection() {
+        TaskStore store =
+                open(new InterceptedDataSource(pool, () -> {}), settings()).reserved();
+        TaskRecord task = submit(task("mail").build(store));
+        Instant afterRefresh = store.now().plusMillis(1100);
+
+        store.change(task.id(), stored -> {
+            Awaitility.await().pollInSameThread().until(() -> store.now().isAfter(afterRefresh));
+            return Transitions.cancel(stored, store.now());
+        });
+
+        assertThat(find(task.id()).state()).isEqualTo(TaskState.CANCELLED);
     }
 
     @Test
