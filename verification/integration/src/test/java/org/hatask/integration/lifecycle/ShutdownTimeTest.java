@@ -3,6 +3,7 @@ package org.hatask.integration.lifecycle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import jakarta.servlet.http.HttpServletResponse;
 import java.io.InputStream;
 import java.net.ServerSocket;
 import java.net.URI;
@@ -13,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.curator.test.TestingServer;
@@ -90,8 +92,13 @@ class ShutdownTimeTest {
         }
 
         @GetMapping("/stored")
-        String stored() {
-            return desk.stored().join();
+        void stored(HttpServletResponse response) {
+            try {
+                desk.stored().join();
+            } catch (CompletionException e) {
+                // The request has one second left. On a busy machine, the first error page takes longer.
+                response.setStatus(503);
+            }
         }
 
         @GetMapping("/direct")
@@ -145,7 +152,7 @@ class ShutdownTimeTest {
                             .as(Files.readString(log))
                             .isTrue();
                 }
-                assertThat(stored.join().statusCode()).isEqualTo(500);
+                assertThat(stored.join().statusCode()).isEqualTo(503);
             } finally {
                 process.kill();
                 System.out.println(Files.readString(log));
@@ -153,7 +160,7 @@ class ShutdownTimeTest {
         }
     }
 
-    /** Completes with the headers. On a busy machine, the web server may stop before it has rendered its first error page. */
+    /** Completes with the headers. */
     private static CompletableFuture<HttpResponse<InputStream>> get(String port, String path) {
         return HttpClient.newHttpClient()
                 .sendAsync(
