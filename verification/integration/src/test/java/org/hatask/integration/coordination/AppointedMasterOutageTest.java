@@ -16,6 +16,7 @@ import org.hatask.integration.Operator;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.actuator.endpoint.HaEndpoint;
+import org.hatask.internal.actuator.report.HaReport;
 import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
@@ -101,12 +102,11 @@ class AppointedMasterOutageTest {
 
             await().atMost(TestNodes.TIMEOUT).until(() -> IDS.stream().noneMatch(id -> canRunOnMaster(nodes, id)));
             for (String id : IDS) {
-                assertThat(nodes.bean(id, HaEndpoint.class)
-                                .report()
-                                .masterless()
-                                .since())
-                        .isAfter(outage.plusSeconds(5));
-                assertThat(status(nodes, id).toString()).contains("The appointed node becomes master when ZooKeeper");
+                // The backup learns of the expiry from heartbeats, which reach its two links at different times.
+                HaReport report =
+                        await().until(nodes.bean(id, HaEndpoint.class)::report, each -> each.masterless() != null);
+                assertThat(report.masterless().since()).isAfter(outage.plusSeconds(5));
+                assertThat(report.status().toString()).contains("The appointed node becomes master when ZooKeeper");
             }
             await().until(() -> EVENTS.contains("bean stopped") && !isReady(nodes, "n1"));
         }
