@@ -170,7 +170,7 @@ CREATE TABLE IF NOT EXISTS ha_worker (
     PRIMARY KEY (cluster, id)
 );
 
--- One row for a task name or a limit. A claim of tasks with a key or a limit locks the rows of these tasks and limits.
+-- One row for a task name or a limit. A claim locks the rows of its tasks and limits, unless the locks of keys are enough.
 CREATE TABLE IF NOT EXISTS ha_control (
     cluster          VARCHAR NOT NULL,
     name             VARCHAR NOT NULL,
@@ -180,6 +180,12 @@ CREATE TABLE IF NOT EXISTS ha_control (
     rate_period_ms   BIGINT,
     retention_ms     BIGINT,                         -- declared by the task, or null for ha.durable.retention
     PRIMARY KEY (cluster, name)
+);
+
+-- The locks of keys: 512 rows for each task name or limit that has keys. A node inserts missing rows.
+CREATE TABLE IF NOT EXISTS ha_task_lock (
+    cluster          VARCHAR NOT NULL,
+    id               BIGINT NOT NULL PRIMARY KEY     -- from the hashes of the cluster, the name and the key
 );
 
 -- One row for the waiting tasks of each key, name and priority. Claims visit the lanes in the order of their turn.

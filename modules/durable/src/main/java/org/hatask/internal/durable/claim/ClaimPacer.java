@@ -83,7 +83,7 @@ final class ClaimPacer {
         }
     }
 
-    /** Repeats the round shortly, because another claim held the lock of a limit. */
+    /** Repeats the round shortly, because another claim held the lock of a limit or a key. */
     synchronized void retrySoon() {
         long time = now() + LOCK_RETRY;
         if (wakeUps.floorKey(time) == null) {

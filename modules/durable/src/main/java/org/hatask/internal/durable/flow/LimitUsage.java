@@ -104,6 +104,13 @@ public final class LimitUsage {
         });
     }
 
+    /** Applies a later count of the running tasks. A place that has become free meanwhile is left to the next claim. */
+    public void raiseTo(List<Lane.Id> running) {
+        LimitUsage later = new LimitUsage(limits, running, instant(now));
+        limits.forEach(limit ->
+                later.held(limit).forEach((key, count) -> held(limit).merge(key, count, Math::max)));
+    }
+
     public void addStart(String task, String key) {
         addHeld(task, key);
         ratesOf(task).forEach(limit -> {

@@ -135,7 +135,7 @@ public interface TaskStore extends AutoCloseable {
     }
 
     /**
-     * Claims tasks like {@link #claim(ClaimRequest)}. A claim never waits for the lock of a limit.
+     * Claims tasks like {@link #claim(ClaimRequest)}. A claim never waits for the lock of a limit or a key.
      *
      * @param retrySoon runs on the calling thread if the claim has left out tasks because another claim holds their lock for a moment
      */

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -26,6 +25,8 @@ import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.SqlTimes;
+import org.hatask.internal.jdbc.claim.ControlLocks.Scope;
+import org.hatask.internal.jdbc.claim.ControlLocks.Transaction;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.CleanupWatch;
 import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
@@ -45,7 +46,7 @@ public final class ClaimDispatcher {
     private static final Duration RATE_LOOK_AHEAD = Duration.ofMillis(10);
 
     /**
-     * @param locks empty for the plain names
+     * @param locks the names whose locks, or whose keys, a claim needs; empty for the plain names
      * @param rank the highest priority of the queues. An overdue queue has the highest priority of the whole request
      * @param lowestRank the lowest such priority
      * @param lastTurn when this node last claimed under these locks
@@ -107,7 +108,7 @@ public final class ClaimDispatcher {
                 && waiting.get(0).rank() >= lowestRank) {
             List<Part> parts = nextParts(waiting, open, request.atMost() - claimed.size());
             waiting.removeAll(parts);
-            claimMore(request, parts, open, claimed);
+            claimMore(request, parts, open, claimed, retrySoon);
             for (Part part : parts) {
                 if (locks.isBrieflyBusy(part.locks())) {
                     // A lower priority must not take the slots only because another node claims at the same moment.
@@ -192,7 +193,9 @@ public final class ClaimDispatcher {
         int highest = due.keySet().stream().mapToInt(TaskQueue::priority).max().orElse(0);
         List<Part> single = new ArrayList<>();
         due.forEach((queue, dueAt) -> {
-            Set<String> names = request.isControlled(queue.task()) ? locksOf(queue.task(), request.limits()) : Set.of();
+            Set<String> names = request.isControlled(queue.task())
+                    ? ControlLocks.connectedNames(queue.task(), request.limits())
+                    : Set.of();
             int rank = request.isOverdue(dueAt) ? highest : queue.priority();
             long lastTurn = lastTurns.computeIfAbsent(names, first -> turns.incrementAndGet());
             single.add(new Part(names, rank, rank, lastTurn, new HashMap<>(Map.of(queue, dueAt))));
@@ -209,25 +212,6 @@ public final class ClaimDispatcher {
             }
         }
         return List.copyOf(parts);
-    }
-
-    /**
-     * Returns the task's name, and the names of all limits and tasks that are connected with the task. The locks of the limits alone would
-     * not exclude a node of another version, which may claim the same tasks under other limits.
-     */
-    private static Set<String> locksOf(String task, List<TaskLimit> limits) {
-        Set<String> names = new TreeSet<>(Set.of(task));
-        int before = 0;
-        while (names.size() > before) {
-            before = names.size();
-            for (TaskLimit limit : limits) {
-                if (!Collections.disjoint(names, limit.tasks())) {
-                    names.add(limit.name());
-                    names.addAll(limit.tasks());
-                }
-            }
-        }
-        return names;
     }
 
     private static Set<String> names(Map<TaskQueue, Instant> queues) {
@@ -247,11 +231,14 @@ public final class ClaimDispatcher {
         return request.narrowedTo(names, atMost);
     }
 
-    private void claimMore(ClaimRequest whole, List<Part> parts, OpenQueues open, List<TaskRecord> claimed) {
+    private void claimMore(
+            ClaimRequest whole, List<Part> parts, OpenQueues open, List<TaskRecord> claimed, Runnable retrySoon) {
         ClaimRequest request = narrow(whole, parts, whole.atMost() - claimed.size());
         try {
             claimed.addAll(
-                    parts.get(0).locks().isEmpty() ? claimPlain(request) : claimControlled(request, parts, open));
+                    parts.get(0).locks().isEmpty()
+                            ? claimPlain(request)
+                            : claimControlled(request, parts, open, retrySoon));
         } catch (TaskStoreException e) {
             if (claimed.isEmpty()) {
                 throw e;
@@ -265,17 +252,28 @@ public final class ClaimDispatcher {
         }
     }
 
-    private List<TaskRecord> claimControlled(ClaimRequest request, List<Part> parts, OpenQueues open) {
-        List<TaskRecord> claimed = locks.run(parts.stream().map(Part::locks).toList(), (session, locked) -> {
-                    List<Part> held = parts.stream()
-                            .filter(part -> locked.containsAll(part.locks()))
-                            .toList();
-                    ClaimRequest narrowed = narrow(request, held, request.atMost());
-                    List<TaskQueue> queues = under(locked, open.dueTimes());
-                    return needsLanes(narrowed, queues)
-                            ? claimFromLanes(session, narrowed, held, locked)
-                            : claimFreePlaces(session, narrowed, queues.get(0));
-                })
+    private List<TaskRecord> claimControlled(
+            ClaimRequest request, List<Part> parts, OpenQueues open, Runnable retrySoon) {
+        List<Set<String>> sets = parts.stream().map(Part::locks).toList();
+        boolean onlyKeys = queuesOf(parts).keySet().stream().allMatch(TaskQueue::keyed)
+                && request.limits().stream().noneMatch(ClaimDispatcher::spansKeys);
+        List<TaskRecord> claimed = locks.run(
+                        sets, onlyKeys ? Scope.KEYS : Scope.NAMES_AND_KEYS, request.limits(), transaction -> {
+                            Set<String> locked = transaction.names();
+                            List<Part> held = parts.stream()
+                                    .filter(part -> locked.containsAll(part.locks()))
+                                    .toList();
+                            ClaimRequest narrowed = narrow(request, held, request.atMost());
+                            List<TaskQueue> queues = under(locked, open.dueTimes());
+                            TaskRows rows = needsLanes(narrowed, queues)
+                                    ? claimFromLanes(transaction, narrowed, held)
+                                    : claimFreePlaces(transaction.session(), narrowed, queues.get(0));
+                            if (rows.tasks().size() < request.atMost() && transaction.hasBrieflyBusyKeys()) {
+                                // The holder of a key may leave its tasks to others.
+                                retrySoon.run();
+                            }
+                            return rows;
+                        })
                 .map(quarantine::filter)
                 .orElse(List.of());
         parts.stream()
@@ -283,6 +281,10 @@ public final class ClaimDispatcher {
                 .forEach(part -> blockedNames.addAll(names(part.queues())));
         claimed.forEach(task -> blockedNames.remove(task.task()));
         return claimed;
+    }
+
+    private static boolean spansKeys(TaskLimit limit) {
+        return !limit.perKey() && (limit.concurrency() > 0 || limit.rate() != null);
     }
 
     private static List<TaskQueue> under(Set<String> locks, Map<TaskQueue, Instant> queues) {
@@ -302,15 +304,17 @@ public final class ClaimDispatcher {
      * Counts the running tasks first, and only then reads the time and the queues. A task ends without the locks, so an earlier read could
      * miss a task that was already waiting when the slot became free.
      */
-    private TaskRows claimFromLanes(SqlSession session, ClaimRequest request, List<Part> parts, Set<String> locked)
+    private TaskRows claimFromLanes(Transaction transaction, ClaimRequest request, List<Part> parts)
             throws SQLException {
+        SqlSession session = transaction.session();
         List<Lane.Id> running = LaneTasks.running(session, request.limits());
-        LaneTable lanes = LaneTable.atCurrentTime(session, locked);
+        LaneTable lanes = new LaneTable(transaction);
         LimitUsage usage = new LimitUsage(request.limits(), running, lanes.now());
         Map<TaskQueue, Instant> queues = queuesOf(parts);
         if (!request.limits().isEmpty() && !names(queues).stream().allMatch(usage::isFull)) {
             queues.clear();
             queues.putAll(dueQueues(session, request));
+            queues.keySet().removeIf(queue -> !queue.keyed() && transaction.scope() == Scope.KEYS);
             // The lower priorities come after other parts.
             int lowestRank = parts.get(0).lowestRank();
             queues.entrySet()
@@ -318,7 +322,7 @@ public final class ClaimDispatcher {
         }
         boolean needsTurns = queues.keySet().stream().anyMatch(TaskQueue::keyed)
                 || parts.stream().anyMatch(part -> under(part.locks(), queues).size() > 1);
-        return new ControlledClaim(connections, lanes, request, usage, queues, needsTurns).run(signals);
+        return new ControlledClaim(connections, transaction, lanes, request, usage, queues, needsTurns).run(signals);
     }
 
     /** Returns whether each requested task takes the same kind of place in the limit, whatever its name and key. */

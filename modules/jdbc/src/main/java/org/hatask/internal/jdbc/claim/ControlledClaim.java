@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -23,13 +24,15 @@ import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.flow.TaskQueue;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.StoredTimes;
+import org.hatask.internal.jdbc.claim.ControlLocks.Scope;
+import org.hatask.internal.jdbc.claim.ControlLocks.Transaction;
 import org.hatask.internal.jdbc.claim.LaneTasks.Candidate;
 import org.hatask.internal.jdbc.rows.TaskRows;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Claims tasks from their lanes, under their {@link ControlLocks}. An instance runs once, on one thread.
+ * Claims tasks from their lanes, under their {@link KeyLocks}. An instance runs once, on one thread.
  *
  * <p>The claim works in <em>passes</em>. A pass reads a few lanes and their first tasks in batches, decides in memory, and writes the
  * result. Another pass follows only if the decision needed more than the pass had read.
@@ -41,6 +44,14 @@ final class ControlledClaim {
 
     private static final int MAX_LANES = 128;
 
+    /** How many further lanes a pass reads, because other claims may hold the first ones. */
+    private static final int SPARE_LANES = 128;
+
+    /** How often a pass locks keys. It needs others if a claim has served the first ones since they were read. */
+    private static final int LOCK_ROUNDS = 3;
+
+    private final Transaction transaction;
+    private final KeyLocks keys;
     private final LaneTable laneTable;
     private final LaneTasks laneTasks;
     private final ClaimRequest request;
@@ -62,16 +73,19 @@ final class ControlledClaim {
      */
     ControlledClaim(
             TaskStoreConnections connections,
+            Transaction transaction,
             LaneTable laneTable,
             ClaimRequest request,
             LimitUsage usage,
             Map<TaskQueue, Instant> dueQueues,
             boolean needsTurns) {
+        this.transaction = transaction;
         this.laneTable = laneTable;
         this.request = request;
         this.usage = usage;
         this.dueQueues = dueQueues;
         this.needsTurns = needsTurns;
+        keys = transaction.keys();
         now = laneTable.now();
         lastTurn = now;
         laneTasks = new LaneTasks(connections, laneTable.session(), request);
@@ -85,7 +99,7 @@ final class ControlledClaim {
                 dueQueues.keySet().stream().map(Lane.Id::withoutKey).toList());
         List<TaskQueue> keyed = openQueues().filter(TaskQueue::keyed).toList();
         if (!keyed.isEmpty()) {
-            laneTable.apply(signals.takeReady(laneTable.session(), laneTable.locked(), keyed));
+            laneTable.apply(signals.takeReady(laneTable, transaction.names(), keyed));
             laneTable.wakeForLimits(keyed, usage);
         }
         for (int growth : GROWTH) {
@@ -197,6 +211,11 @@ final class ControlledClaim {
             if (visits.isEmpty()) {
                 return false;
             }
+            lockFirstLanes();
+            if (transaction.hasBrieflyBusyKeys() && keys.isOutranked()) {
+                // A lower priority must not take the slots only because another node claims at the same moment.
+                visits.removeIf(visit -> !request.isOverdue(visit.lane.dueAt()));
+            }
             loadFirstLanes();
             boolean needsMore = serve();
             laneTasks.claim(taken, now);
@@ -225,10 +244,11 @@ final class ControlledClaim {
 
         private void readLanes() throws SQLException {
             List<TaskQueue> open = openQueues().toList();
+            int busy = keys.busyLanes().size() + (transaction.scope() == Scope.KEYS ? SPARE_LANES : 0);
             int atMost = 0;
             for (TaskQueue queue : open) {
                 // The additional lane keeps the loaded lanes from getting a second turn before an unread lane.
-                int skipped = usage.fullKeys(queue.task()) + exhausted.size();
+                int skipped = usage.fullKeys(queue.task()) + exhausted.size() + busy;
                 atMost = Math.max(atMost, lanesToLoad(usage.available(queue)) + skipped + 1);
             }
             Map<TaskQueue, List<Lane>> due = needsTurns ? laneTable.due(open, atMost) : Map.of();
@@ -257,17 +277,52 @@ final class ControlledClaim {
             return new Lane(Lane.Id.withoutKey(queue), turn, dueAt);
         }
 
-        /** Reads and locks the first tasks of as many lanes as the request and the limits can use. */
-        private void loadFirstLanes() throws SQLException {
+        /** Returns as many lanes as the request and the limits can use. */
+        private List<Visit> firstLanes() {
             List<Visit> first = new ArrayList<>();
             Map<TaskQueue, Integer> perQueue = new HashMap<>();
             for (Visit visit : visits) {
                 if (first.size() < lanesToLoad(wanted)
                         && perQueue.merge(visit.queue, 1, Integer::sum) <= lanesToLoad(usage.available(visit.queue))) {
-                    visit.isLoaded = true;
                     first.add(visit);
                 }
             }
+            return first;
+        }
+
+        /** Locks the keys of the first lanes, and replaces what the pass has read about these lanes without a lock. */
+        private void lockFirstLanes() throws SQLException {
+            Set<Lane.Id> locked = Set.of();
+            for (int round = 0; round < LOCK_ROUNDS && !locked.containsAll(ids(firstLanes())); round++) {
+                List<Visit> first = firstLanes();
+                List<Visit> candidates = Stream.concat(first.stream(), visits.stream())
+                        .distinct()
+                        .toList();
+                locked = laneTable.lock(ids(candidates), first.size());
+                visits.clear();
+                candidates.forEach(visit -> afterLocking(visit).ifPresent(visits::add));
+                visits.sort(order);
+            }
+        }
+
+        private Optional<Visit> afterLocking(Visit visit) {
+            Lane.Id id = visit.lane.id();
+            if (visit.queue.keyed() && keys.holds(id)) {
+                return laneTable.current(id).filter(lane -> lane.isDue(now)).map(lane -> new Visit(visit.queue, lane));
+            }
+            return keys.busyLanes().contains(id) ? Optional.empty() : Optional.of(visit);
+        }
+
+        /** Reads the usage of the first lanes under the locks of their keys. Then reads and locks their first tasks. */
+        private void loadFirstLanes() throws SQLException {
+            List<Visit> first = firstLanes().stream()
+                    .filter(visit -> keys.holds(visit.lane.id()))
+                    .toList();
+            if (first.isEmpty()) {
+                return;
+            }
+            first.forEach(visit -> visit.isLoaded = true);
+            usage.raiseTo(LaneTasks.running(laneTable.session(), keys.limitsPerKey()));
             RateTable.load(laneTable.session(), usage, ids(first));
             int leading = (int) first.stream()
                     .filter(visit -> priority(visit) == priority(first.get(0)))

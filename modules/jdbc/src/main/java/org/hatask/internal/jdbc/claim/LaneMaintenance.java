@@ -10,11 +10,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.LimitUsage.RateId;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
+import org.hatask.internal.jdbc.claim.ControlLocks.Scope;
 import org.hatask.internal.jdbc.claim.LaneSignals.Signal;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskDialect;
@@ -23,7 +25,7 @@ import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 /**
  * Applies the signals that no claim has read, deletes expired rates, and compares a sample of the lanes with the tasks. The comparison
  * covers the changes that write no signal: a row that was fixed or deleted by hand, and a claim by a node that has no limit for the task.
- * Holds the lock of one name at a time. Thread-safe.
+ * Locks the keys of one name at a time, and leaves out the busy ones. Thread-safe.
  */
 public final class LaneMaintenance {
 
@@ -71,11 +73,7 @@ public final class LaneMaintenance {
         }
         boolean hasMore = pruneRates();
         for (String task : signalled) {
-            hasMore |= runLocked(task, lanes -> {
-                List<Signal> signals = LaneSignals.takeAny(lanes.session(), task);
-                lanes.apply(signals);
-                return signals.size() == SqlSession.MAX_LIST;
-            });
+            hasMore |= withLanes(task, lanes -> LaneSignals.applyAny(lanes, task));
         }
         if (hasMore) {
             // A lock has no queue, so the caller's loop could otherwise keep the claims from getting the lock.
@@ -86,9 +84,8 @@ public final class LaneMaintenance {
         return hasMore;
     }
 
-    /** Returns the result of the work. Returns false if the lock is busy; its holder applies signals too. */
-    private boolean runLocked(String name, SqlCallback<LaneTable, Boolean> work) {
-        return locks.run(List.of(Set.of(name)), (session, names) -> work.run(LaneTable.atCurrentTime(session, names)))
+    private boolean withLanes(String name, SqlCallback<LaneTable, Boolean> work) {
+        return locks.run(name, Scope.KEYS, transaction -> work.run(new LaneTable(transaction)))
                 .orElse(false);
     }
 
@@ -107,12 +104,24 @@ public final class LaneMaintenance {
         boolean hasMore = false;
         for (List<RateId> ofLimit :
                 expired.stream().collect(Collectors.groupingBy(RateId::limit)).values()) {
-            hasMore |= runLocked(ofLimit.get(0).limit(), lanes -> {
-                RateTable.deleteIfExpired(lanes.session(), ofLimit);
-                return true;
-            });
+            hasMore |= locks.run(
+                            ofLimit.get(0).limit(), Scope.NAMES_AND_KEYS, transaction -> prune(transaction, ofLimit))
+                    .orElse(false);
         }
         return hasMore && expired.size() == SqlSession.MAX_LIST;
+    }
+
+    /** A claim locks a key also for the name of its limit, which guards the rate of the key. */
+    private static boolean prune(ControlLocks.Transaction transaction, List<RateId> rates) throws SQLException {
+        Function<RateId, Lane.Id> asLane = rate -> new Lane.Id(rate.key(), rate.limit(), 0);
+        Set<Lane.Id> locked =
+                new LaneTable(transaction).lock(rates.stream().map(asLane).toList(), rates.size());
+        RateTable.deleteIfExpired(
+                transaction.session(),
+                rates.stream()
+                        .filter(rate -> locked.contains(asLane.apply(rate)))
+                        .toList());
+        return !locked.isEmpty();
     }
 
     private void repair() {
@@ -122,8 +131,10 @@ public final class LaneMaintenance {
         List<List<Lane.Id>> samples = new ArrayList<>(byTask.values());
         Collections.shuffle(samples);
         for (List<Lane.Id> ids : samples.subList(0, Math.min(samples.size(), NAMES_PER_REPAIR))) {
-            runLocked(ids.get(0).task(), lanes -> {
-                lanes.apply(ids.stream().map(id -> new Signal(id, null)).toList());
+            withLanes(ids.get(0).task(), lanes -> {
+                lanes.apply(lanes.lock(ids, ids.size()).stream()
+                        .map(id -> new Signal(id, null))
+                        .toList());
                 return false;
             });
         }

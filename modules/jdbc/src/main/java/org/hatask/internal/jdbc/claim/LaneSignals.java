@@ -164,47 +164,58 @@ public final class LaneSignals {
         return names;
     }
 
-    /** Deletes and returns at most {@link SqlSession#MAX_LIST} signals of a locked name. */
-    static List<Signal> takeAny(SqlSession session, String task) throws SQLException {
-        return delete(session, session.query(OF_NAME.in(session), Map.of("task", task), Row::read));
+    /** Applies a page of the signals of a name, except those of busy keys. Returns whether another call may apply more. */
+    static boolean applyAny(LaneTable lanes, String task) throws SQLException {
+        List<Row> rows = lanes.session().query(OF_NAME.in(lanes.session()), Map.of("task", task), Row::read);
+        List<Signal> taken = take(lanes, rows);
+        lanes.apply(taken);
+        return rows.size() == SqlSession.MAX_LIST && !taken.isEmpty();
     }
 
     /**
-     * Deletes and returns a bounded number of signals of the locked names. Starts with the newest signals that can let a task start now, so
+     * Deletes and returns a bounded number of signals, and locks their keys. Starts with the newest signals that can let a task start now, so
      * that these do not wait behind a backlog. If there is a backlog, also takes signals of each queue.
      */
-    List<Signal> takeReady(SqlSession session, Set<String> names, List<TaskQueue> queues) throws SQLException {
+    List<Signal> takeReady(LaneTable lanes, Set<String> names, List<TaskQueue> queues) throws SQLException {
+        SqlSession session = lanes.session();
         Map<String, List<Row>> newest = SubqueryBatch.byItem(
                 session, NEWEST_READY.in(session), Map.of(), names.stream(), task -> Map.of("task", task), Row::read);
         List<Signal> taken = new ArrayList<>();
         for (List<Row> rows : SqlSession.partition(
                 newest.values().stream().flatMap(List::stream).toList())) {
-            taken.addAll(delete(session, rows));
+            taken.addAll(take(lanes, rows));
         }
         for (TaskQueue queue : queues) {
             if (newest.getOrDefault(queue.task(), List.of()).size() == PAGE) {
-                takeByKey(session, queue, taken);
+                takeByKey(lanes, queue, taken);
             }
         }
         return taken;
     }
 
     /** Skips to the next key after each page, so that the signals of one key cannot hide the others. */
-    private void takeByKey(SqlSession session, TaskQueue queue, List<Signal> taken) throws SQLException {
+    private void takeByKey(LaneTable lanes, TaskQueue queue, List<Signal> taken) throws SQLException {
         for (int page = 0; page < PAGES; page++) {
             Map<String, ?> parameters = Map.of(
                     "task", queue.task(), "priority", queue.priority(), "after", cursors.getOrDefault(queue, ""));
-            List<Signal> signals = delete(session, session.query(NEXT_KEYS.in(session), parameters, Row::read));
-            taken.addAll(signals);
-            if (signals.size() == PAGE) {
-                cursors.put(queue, signals.get(PAGE - 1).lane().key());
+            List<Row> rows = lanes.session().query(NEXT_KEYS.in(lanes.session()), parameters, Row::read);
+            taken.addAll(take(lanes, rows));
+            if (rows.size() == PAGE) {
+                cursors.put(queue, rows.get(PAGE - 1).signal().lane().key());
             } else if (cursors.remove(queue) == null) {
                 return;
             }
         }
     }
 
-    private static List<Signal> delete(SqlSession session, List<Row> rows) throws SQLException {
+    /** Deletes and returns the signals whose keys are not busy. The last holder may have applied one of them, which can be repeated. */
+    private static List<Signal> take(LaneTable lanes, List<Row> found) throws SQLException {
+        SqlSession session = lanes.session();
+        Set<Lane.Id> locked =
+                lanes.lock(found.stream().map(row -> row.signal().lane()).toList(), found.size());
+        List<Row> rows = found.stream()
+                .filter(row -> locked.contains(row.signal().lane()))
+                .toList();
         if (!rows.isEmpty()) {
             TaskDialect.of(session)
                     .deleteSignals(session, rows.stream().map(Row::id).toList());

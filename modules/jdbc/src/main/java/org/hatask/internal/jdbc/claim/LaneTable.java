@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -26,13 +27,8 @@ import org.hatask.internal.jdbc.claim.LaneSignals.Signal;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
 
-/**
- * Reads and writes {@linkplain Lane lanes} in one transaction.
- *
- * @param locked the names whose {@link ControlLocks} the transaction holds
- * @param now the time of the store, read under the locks
- */
-record LaneTable(SqlSession session, Set<String> locked, Instant now) {
+/** Reads and writes {@linkplain Lane lanes} in one transaction. A caller must {@link #lock} a lane before it changes the lane. */
+final class LaneTable {
 
     /** The columns that identify a lane, in the tables of lanes, signals and tasks. */
     static final String ID = "key_hash, task, priority";
@@ -86,9 +82,45 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
 
     private static final String DELETE = "DELETE FROM {lanes} WHERE key_hash = :key AND " + IN_QUEUE.replace("#", "");
 
-    static LaneTable atCurrentTime(SqlSession session, Set<String> locked) throws SQLException {
-        List<Instant> now = session.query(START.in(session), Map.of(), row -> SqlTimes.require(row, "read_at"));
-        return new LaneTable(session, locked, now.get(0));
+    private final SqlSession session;
+    private final KeyLocks keys;
+    private final Instant now;
+
+    /** The stored lanes of the locked keys, for all names. */
+    private final Map<Lane.Id, Lane> ofLockedKeys = new HashMap<>();
+
+    /** Reads the time of the store. */
+    LaneTable(ControlLocks.Transaction transaction) throws SQLException {
+        session = transaction.session();
+        keys = transaction.keys();
+        now = session.query(START.in(session), Map.of(), row -> SqlTimes.require(row, "read_at"))
+                .get(0);
+    }
+
+    SqlSession session() {
+        return session;
+    }
+
+    Instant now() {
+        return now;
+    }
+
+    /** {@linkplain KeyLocks#lock Locks} keys, and then reads their lanes. Returns the given lanes that are locked now. */
+    Set<Lane.Id> lock(List<Lane.Id> lanes, int wanted) throws SQLException {
+        List<Lane.Id> unread = lanes.stream()
+                .filter(id -> !keys.holds(id) && !id.key().equals(Lane.NO_KEY))
+                .toList();
+        keys.lock(lanes, wanted);
+        Set<String> newKeys =
+                unread.stream().filter(keys::holds).map(Lane.Id::key).collect(Collectors.toSet());
+        ofLockedKeys.keySet().removeIf(id -> newKeys.contains(id.key()));
+        select(OF_KEY, newKeys.stream(), key -> Map.of("key", key)).forEach(lane -> ofLockedKeys.put(lane.id(), lane));
+        return lanes.stream().filter(keys::holds).collect(Collectors.toSet());
+    }
+
+    /** Returns the current state of a locked lane with a key; empty if the lane was deleted. */
+    Optional<Lane> current(Lane.Id id) {
+        return Optional.ofNullable(ofLockedKeys.get(id));
     }
 
     static Lane.Id id(ResultSet row) throws SQLException {
@@ -176,6 +208,8 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
             return values;
         });
         session.batch(DELETE, empty, LaneTable::parameters);
+        changed.forEach(lane -> ofLockedKeys.put(lane.id(), lane));
+        empty.forEach(ofLockedKeys::remove);
     }
 
     /** Wakes a bounded number of the lanes that sleep because of other limits than the current ones. */
@@ -185,7 +219,7 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
             parameters.put("limits", usage.fingerprint(queue.task()));
             return parameters;
         });
-        save(lanes.stream().map(lane -> lane.woken(now)).toList(), List.of());
+        wake(lock(lanes.stream().map(Lane::id).toList(), lanes.size()), Map.of());
     }
 
     /** Creates, wakes or deletes the lanes of the signals. Reads the tasks of a lane only if no signal has a due time. */
@@ -222,14 +256,15 @@ record LaneTable(SqlSession session, Set<String> locked, Instant now) {
         Map<Lane.Id, Lane> lanes = new HashMap<>();
         dueTimes.forEach((id, dueAt) -> lanes.put(id, new Lane(id, dueAt, dueAt)));
         List<Signal> forwarded = new ArrayList<>();
-        for (Lane stored : select(OF_KEY, changed.stream().map(Lane.Id::key), key -> Map.of("key", key))) {
+        Set<String> changedKeys = changed.stream().map(Lane.Id::key).collect(Collectors.toSet());
+        for (Lane stored : ofLockedKeys.values()) {
             Lane.Id id = stored.id();
             Instant dueAt = dueTimes.get(id);
-            if (locked.contains(id.task())) {
+            if (changedKeys.contains(id.key()) && keys.holds(id)) {
                 lanes.put(id, dueAt == null ? stored.woken(now) : stored.withTask(dueAt, now));
                 lanes.remove(id, stored); // An unchanged lane needs no write.
             } else if (stored.blockedBy() != null && keysAndNames.contains(List.of(id.key(), stored.blockedBy()))) {
-                // Only the holder of that name's lock may write the lane.
+                // The key is not locked for that name.
                 forwarded.add(new Signal(id, null));
             }
         }

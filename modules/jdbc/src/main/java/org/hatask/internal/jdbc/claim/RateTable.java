@@ -14,7 +14,7 @@ import org.hatask.internal.jdbc.SqlTimes;
 import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
 
-/** Reads and writes the last start under each rate. A writer holds the {@linkplain ControlLocks lock} of the limit. */
+/** Reads and writes the last start under each rate. A writer holds the {@linkplain ControlLocks lock} of the limit or of the key. */
 final class RateTable {
 
     private static final String LAST_START = """

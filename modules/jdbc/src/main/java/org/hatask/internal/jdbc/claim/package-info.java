@@ -8,7 +8,8 @@
  *   <li>A <em>queue</em> holds the waiting tasks of one name and priority, either those with a key or those without. It is one section of
  *       the index {@code ready}, sorted by due time. Its <em>head</em> is the entry that is due first.
  *   <li>A name is <em>controlled</em> if its tasks have a key or a limit. Otherwise it is <em>plain</em>.
- *   <li>The <em>lock</em> of a name or a limit is its row in the table {@code control}. No claim waits for such a lock.
+ *   <li>The <em>lock</em> of a name or a limit is its row in the table {@code control}. The lock of a key is one of the
+ *       {@code KeyLocks}. No claim waits for a lock.
  *   <li>A due task is <em>claimable</em> unless {@code JdbcClaim.claimable} keeps it from this node, for example because the task avoids
  *       the nodes on which it has failed. Such a task stays in its queue, and a claim skips a limited number of them.
  *   <li>A <em>part</em> is a share of a request whose queues need the same locks. Its <em>places</em> are the starts that its limits
@@ -48,17 +49,23 @@
  * <h2>A controlled claim</h2>
  *
  * <ol>
- *   <li>The transaction takes the {@code ControlLocks} of its parts. It leaves out each part that has a busy lock.
+ *   <li>The transaction takes the {@code ControlLocks} of its parts. It leaves out each part that has a busy lock. A part needs
+ *       none of these locks if all its queues have keys, and no limit counts the keys together.
  *   <li>It counts the running tasks, and reads the last starts from the {@code RateTable}. If there is only one queue, and that queue has
  *       no keys, a plain claim takes as many tasks as the limits allow.
  *   <li>Otherwise {@code ControlledClaim} applies the signals to the lanes. It then serves the due lanes by priority and turn, one task at
  *       a time, and moves each served lane behind the others. A lane with an overdue task takes turns with the highest priority.
+ *   <li>It finds signals and due lanes without a lock, and locks their keys before it uses them. It skips busy keys, so several nodes
+ *       claim tasks of one name at the same time.
  *   <li>A lane whose next task may not start yet sleeps, so that the tasks behind it cost nothing.
  * </ol>
  *
- * <p>Only the holder of a name's lock writes its lanes. Other transactions insert {@code LaneSignals}, so they wait neither for each other
- * nor for a claim. A lane is only a hint: the tasks decide what may start. {@code LaneMaintenance} applies the signals that no claim has
- * read, and repairs lanes. ADR 0028 gives the reasons for this design.
+ * <p>Only the holder of a key's lock claims from its lanes, writes its lanes and rates, or deletes its signals. The holder reads the
+ * running tasks, rates, lanes and tasks of the key after it has got the lock, because an earlier read may miss the last holder's commit.
+ *
+ * <p>Other transactions insert {@code LaneSignals}, so they wait neither for each other nor for a claim. A lane is only a hint: the tasks
+ * decide what may start. {@code LaneMaintenance} applies the signals that no claim has read, and repairs lanes. ADR 0028 gives the reasons
+ * for this design, and ADR 0060 goes through the events that can overlap a claim.
  */
 @NullMarked
 package org.hatask.internal.jdbc.claim;

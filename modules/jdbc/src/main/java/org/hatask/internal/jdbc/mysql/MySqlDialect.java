@@ -311,6 +311,16 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         session.batch("DELETE FROM {signals} WHERE id = :id", ids, id -> Map.of("id", id));
     }
 
+    /** With {@code ORDER BY}, MySQL would lock all rows before it sorts them. It rejects {@code FOR UPDATE} directly on a JSON table. */
+    @Override
+    public List<Long> lockKeys(SqlSession session, List<Long> ids, int atMost, int idleSeconds) throws SQLException {
+        String lock = """
+                SELECT id FROM (SELECT wanted FROM JSON_TABLE(:ids, '$[*]' COLUMNS (wanted BIGINT PATH '$')) j) w
+                STRAIGHT_JOIN {keyLocks} {primaryKey} ON id = wanted LIMIT :atMost FOR UPDATE SKIP LOCKED
+                """;
+        return session.query(lock, Map.of("ids", ids.toString(), "atMost", atMost), row -> row.getLong("id"));
+    }
+
     /** The insert has locked these rows. A locking read sees their newest version despite the transaction's snapshot. */
     @Override
     public String afterSkippedInsert() {

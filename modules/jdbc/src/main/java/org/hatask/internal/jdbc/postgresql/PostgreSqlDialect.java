@@ -267,6 +267,15 @@ public final class PostgreSqlDialect
     }
 
     @Override
+    public List<Long> lockKeys(SqlSession session, List<Long> ids, int atMost, int idleSeconds) throws SQLException {
+        String lock = """
+                SELECT %s FROM unnest((SELECT CAST(:ids AS int8[]))) wanted,
+                LATERAL (SELECT id FROM {keyLocks} WHERE id = wanted FOR UPDATE SKIP LOCKED) l LIMIT :atMost
+                """.formatted(withIdleLimit("id", idleSeconds));
+        return session.query(lock, Map.of("ids", ids.toArray(Long[]::new), "atMost", atMost), row -> row.getLong("id"));
+    }
+
+    @Override
     public String beforePosition(String timeColumn) {
         return "(" + timeColumn + ", id) < (:time, :id)";
     }

@@ -214,6 +214,25 @@ public interface TaskDialect extends Dialect {
         return "SELECT " + columns + " FROM " + table + " t " + search + " FOR UPDATE SKIP LOCKED";
     }
 
+    /**
+     * Locks the first rows of {@code {keyLocks}} that are not busy, and returns their ids in the given order. Locks no further row.
+     *
+     * @param idleSeconds for {@link #withIdleLimit}
+     */
+    default List<Long> lockKeys(SqlSession session, List<Long> ids, int atMost, int idleSeconds) throws SQLException {
+        String lock = "SELECT id FROM {keyLocks} WHERE id IN (:ids) FOR UPDATE SKIP LOCKED";
+        List<Long> locked = new ArrayList<>();
+        int from = 0;
+        while (from < ids.size() && locked.size() < atMost) {
+            int to = Math.min(ids.size(), from + Math.min(atMost - locked.size(), SqlSession.MAX_LIST));
+            List<Long> next = new ArrayList<>(ids.subList(from, to));
+            next.retainAll(session.query(lock, Map.of("ids", next), row -> row.getLong("id")));
+            locked.addAll(next);
+            from = to;
+        }
+        return locked;
+    }
+
     /** Returns the end of a query that must see the newest version of rows that a skipped insert has found. */
     default String afterSkippedInsert() {
         return "";

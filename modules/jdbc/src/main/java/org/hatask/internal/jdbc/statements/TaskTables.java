@@ -67,6 +67,7 @@ final class TaskTables {
                                 .formatted(dialect.serverId(), prefix + "worker", cluster)
                                 .replaceAll("\\s+", " ")),
                 Map.entry("control", prefix + "control"),
+                Map.entry("keyLocks", table + "_lock"),
                 Map.entry("lanes", table + "_lane"),
                 Map.entry("signals", table + "_signal"),
                 Map.entry("rates", table + "_rate"),

@@ -15,10 +15,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -46,6 +51,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -154,17 +161,21 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(runNext(single)).containsExactly(locked);
     }
 
-    @Test
-    void aFrozenHolderOfALockDelaysOnlyItsTasksAndIsCutOff() throws Exception {
-        String limited = submit("mail", "a");
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = "a")
+    void aFrozenHolderOfALockDelaysOnlyItsTasksAndIsCutOff(String key) throws Exception {
+        String limited = submit("mail", key);
         String plain = submit("plain", null);
         CompletableFuture<Boolean> holding = new CompletableFuture<>();
         CompletableFuture<Boolean> thawed = new CompletableFuture<>();
         ConnectionQuota own = new ConnectionQuota(ConnectionSource.of(pool), 1, ConnectionQuota.BorrowPolicy.RESERVED);
         try (TaskStoreConnections connections = new TaskStoreConnections(own, settings(), DatabaseChecks::run)) {
-            Thread frozen = new Thread(() -> CompletableFuture.runAsync(
-                    () -> TestLocks.hold(connections, "mail", session -> holding.complete(true) && thawed.join()),
-                    Runnable::run));
+            Supplier<Boolean> freeze = () -> holding.complete(true) && thawed.join();
+            Runnable hold = key == null
+                    ? () -> TestLocks.hold(connections, "mail", freeze)
+                    : () -> TestLocks.holdKey(connections, "mail", List.of(keyHashOf(limited)), freeze);
+            Thread frozen = new Thread(() -> CompletableFuture.runAsync(hold, Runnable::run));
             frozen.start();
             try {
                 holding.get(60, TimeUnit.SECONDS);
@@ -350,8 +361,120 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void claimsThatRaceForAFewKeysGetEachKeyOnce() throws Exception {
+        TaskLimit onePerKey = new TaskLimit("shop", Set.of("mail", "bill"), 1, null, true, false);
+        IntStream.range(0, 72).forEach(i -> submit(i % 2 == 0 ? "mail" : "bill", "key" + i % 3));
+        store.runMaintenance();
+        ExecutorService threads = Executors.newFixedThreadPool(4);
+        try (TaskStore other = sameStore()) {
+            List<Callable<List<TaskRecord>>> claims = new ArrayList<>();
+            for (TaskStore node : List.of(store, other)) {
+                Stream.of("mail", "bill")
+                        .forEach(name ->
+                                claims.add(() -> node.claim(request(onePerKey).narrowedTo(Set.of(name), 2))));
+            }
+            for (int finished = 0; finished < 72; ) {
+                List<TaskRecord> running = new ArrayList<>();
+                for (Future<List<TaskRecord>> claim : threads.invokeAll(claims)) {
+                    running.addAll(claim.get());
+                }
+                assertThat(running).extracting(task -> task.flow().key()).doesNotHaveDuplicates();
+                finished += succeed(running).size();
+            }
+        } finally {
+            threads.shutdownNow();
+        }
+    }
+
+    /** The rival is another version: it has another name for the limit or the task, and may have a limit for the whole cluster. */
+    @ParameterizedTest
+    @CsvSource({"concurrency, a, a", "rate, a, a", "order, a,", "order, , a"})
+    void aRivalBetweenAnyTwoStatementsOfAClaimBreaksNoLimit(String kind, String ownKey, String rivalKey) {
+        Rate hourly = new Rate(1, Duration.ofHours(1));
+        Function<String, TaskLimit> limitOf = name -> switch (kind) {
+            case "concurrency" -> new TaskLimit(name, Set.of("mail", "bill"), 1, null, true, false);
+            case "rate" -> new TaskLimit("shop", Set.of(name), 0, hourly, true, false);
+            default -> new TaskLimit(name, Set.of("mail", "bill"), 0, null, false, true);
+        };
+        ClaimRequest own = request(limitOf.apply("mail")).narrowedTo(Set.of("mail"), 1);
+        ClaimRequest rival = (kind.equals("order")
+                        ? request(limitOf.apply("bill"))
+                        : request(limitOf.apply("bill"), limit("all", "bill")))
+                .narrowedTo(Set.of("bill"), 1);
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
+            AtomicInteger untilRival = new AtomicInteger();
+            // The first claim has no rival, and creates the rows of the locks.
+            for (int statement = 0; untilRival.get() <= 0; statement++) {
+                Stream.of("ha_task", "ha_task_lane", "ha_task_signal", "ha_task_rate")
+                        .forEach(table -> jdbc.update("DELETE FROM " + table));
+                submit("mail", ownKey);
+                submit("bill", rivalKey);
+                List<TaskRecord> running = new ArrayList<>();
+                untilRival.set(statement);
+                observed.beforeStatement = () -> {
+                    if (untilRival.decrementAndGet() == 0) {
+                        observed.connections.forEach(this::liftIdleTimeout);
+                        running.addAll(onOtherThread(() -> store.claim(rival)));
+                    }
+                };
+
+                running.addAll(other.claim(own));
+
+                assertThat(running).as("rival before statement %s", statement).hasSize(1);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBusyKeyKeepsItsSignalsAndDelaysNoOtherKey(boolean hasLanes) {
+        String busy = submit("mail", "a");
+        String free = submitUnderOtherLock(busy);
+        if (hasLanes) {
+            store.runMaintenance();
+        }
+
+        assertThat(whileFirstKeyIsLocked(List.of(busy, free), () -> {
+                    store.runMaintenance();
+                    return runNext();
+                }))
+                .containsExactly(free);
+
+        assertThat(retries).hasValue(1);
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).hasSize(hasLanes ? 0 : 1);
+        assertThat(runNext()).containsExactly(busy);
+    }
+
+    @Test
+    void aLowerPriorityWaitsForABusyKeyOnlyBriefly() {
+        String high = submit("mail", "a", 1);
+        List<String> low = List.of(submitUnderOtherLock(high), submit("plain", null));
+
+        List<List<String>> claims = whileFirstKeyIsLocked(
+                List.of(high), () -> Stream.generate(this::runNext).limit(50).toList());
+
+        assertThat(claims).startsWith(List.of(), List.of());
+        assertThat(claims.stream().flatMap(List::stream)).hasSameElementsAs(low);
+    }
+
+    @Test
+    void anOrderedKeyNeedsNoLockOfItsNameAndSurvivesTheLossOfItsRow() {
+        List<String> tasks = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
+        runNext();
+
+        assertThat(whileLocked("mail", () -> runNext(ORDERED))).containsExactly(tasks.get(1));
+
+        // Other versions lock the same row, so this number must never change.
+        long row = 1033192555035250688L + Math.floorMod(keyHashOf(tasks.get(2)).hashCode(), 512);
+        assertThat(jdbc.update("DELETE FROM ha_task_lock WHERE id = ?", row)).isOne();
+        assertThat(runNext()).containsExactly(tasks.get(2));
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_lock")).hasSize(512);
+    }
+
+    @Test
     void aLowerPriorityWaitsForABusyLockOnlyBriefly() {
-        submit("mail", "a", 1);
+        submit("mail", null, 1);
         String plain = submit("plain", null);
 
         List<List<String>> claims = whileLocked(
@@ -594,6 +717,35 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
             assertThat(jdbc.queryForList(LOCK, name)).hasSize(1);
             return onOtherThread(action);
         });
+    }
+
+    /** Offers the keys of all the tasks to the lock, so that the action would notice if more than the first one were locked. */
+    private <T> T whileFirstKeyIsLocked(List<String> taskIds, Supplier<T> action) {
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        ConnectionQuota own =
+                new ConnectionQuota(ConnectionSource.of(observed), 1, ConnectionQuota.BorrowPolicy.RESERVED);
+        try (TaskStoreConnections connections = new TaskStoreConnections(own, settings(), DatabaseChecks::run)) {
+            return TestLocks.holdKey(
+                    connections, "mail", taskIds.stream().map(this::keyHashOf).toList(), () -> {
+                        observed.connections.forEach(this::liftIdleTimeout);
+                        return action.get();
+                    });
+        }
+    }
+
+    /** Submits a task whose key does not share its lock with the key of the other task. The hashes are random. */
+    private String submitUnderOtherLock(String otherId) {
+        String id = submit("mail", UUID.randomUUID().toString());
+        if ((keyHashOf(id).hashCode() - keyHashOf(otherId).hashCode()) % 512 != 0) {
+            return id;
+        }
+        jdbc.update("DELETE FROM ha_task_signal WHERE key_hash = ?", keyHashOf(id));
+        jdbc.update("DELETE FROM ha_task WHERE id = ?", id);
+        return submitUnderOtherLock(otherId);
+    }
+
+    private String keyHashOf(String taskId) {
+        return jdbc.queryForObject("SELECT key_hash FROM ha_task WHERE id = ?", String.class, taskId);
     }
 
     private void cancel(String id) {

@@ -168,7 +168,7 @@ class OrderedPrefetchTest {
         submit(ORDERED, "a1", "b1", "c1");
         try (Connection otherNode = stores.jdbc().getDataSource().getConnection()) {
             otherNode.setAutoCommit(false);
-            otherNode.createStatement().execute("SELECT name FROM ha_control FOR UPDATE");
+            otherNode.createStatement().execute("SELECT id FROM ha_task_lock FOR UPDATE");
             claim();
             advance(Duration.ofSeconds(1));
             claim();
