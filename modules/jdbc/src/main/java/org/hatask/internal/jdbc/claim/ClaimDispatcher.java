@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
@@ -68,6 +69,9 @@ public final class ClaimDispatcher {
                     .orElseThrow();
         }
     }
+
+    /** The rows that a transaction has claimed, and the parts that no busy lock has held back. */
+    private record Outcome(TaskRows rows, List<Part> served) {}
 
     private final TaskStoreConnections connections;
     private final CorruptRowQuarantine quarantine;
@@ -257,28 +261,29 @@ public final class ClaimDispatcher {
         List<Set<String>> sets = parts.stream().map(Part::locks).toList();
         boolean onlyKeys = queuesOf(parts).keySet().stream().allMatch(TaskQueue::keyed)
                 && request.limits().stream().noneMatch(ClaimDispatcher::spansKeys);
-        List<TaskRecord> claimed = locks.run(
-                        sets, onlyKeys ? Scope.KEYS : Scope.NAMES_AND_KEYS, request.limits(), transaction -> {
-                            Set<String> locked = transaction.names();
-                            List<Part> held = parts.stream()
-                                    .filter(part -> locked.containsAll(part.locks()))
-                                    .toList();
-                            ClaimRequest narrowed = narrow(request, held, request.atMost());
-                            List<TaskQueue> queues = under(locked, open.dueTimes());
-                            TaskRows rows = needsLanes(narrowed, queues)
-                                    ? claimFromLanes(transaction, narrowed, held)
-                                    : claimFreePlaces(transaction.session(), narrowed, queues.get(0));
-                            if (rows.tasks().size() < request.atMost() && transaction.hasBrieflyBusyKeys()) {
-                                // The holder of a key may leave its tasks to others.
-                                retrySoon.run();
-                            }
-                            return rows;
-                        })
-                .map(quarantine::filter)
-                .orElse(List.of());
+        Scope scope = onlyKeys ? Scope.KEYS : Scope.NAMES_AND_KEYS;
+        Optional<Outcome> outcome = locks.run(sets, scope, request.limits(), transaction -> {
+            List<Part> held = parts.stream()
+                    .filter(part -> transaction.names().containsAll(part.locks()))
+                    .toList();
+            ClaimRequest narrowed = narrow(request, held, request.atMost());
+            List<TaskQueue> queues = under(transaction.names(), open.dueTimes());
+            TaskRows rows = needsLanes(narrowed, queues)
+                    ? claimFromLanes(transaction, narrowed, held)
+                    : claimFreePlaces(transaction.session(), narrowed, queues.get(0));
+            if (rows.tasks().size() < request.atMost() && transaction.hasBrieflyBusyKeys()) {
+                // The holder of a key may leave its tasks to others.
+                retrySoon.run();
+            }
+            return new Outcome(rows, transaction.keys().isOutranked() ? List.of() : held);
+        });
+        List<Part> served = outcome.map(Outcome::served).orElse(List.of());
+        parts.forEach(part -> locks.recordAttempt(part.locks(), served.contains(part)));
         parts.stream()
                 .filter(part -> !locks.isBrieflyBusy(part.locks()))
                 .forEach(part -> blockedNames.addAll(names(part.queues())));
+        List<TaskRecord> claimed =
+                outcome.map(Outcome::rows).map(quarantine::filter).orElse(List.of());
         claimed.forEach(task -> blockedNames.remove(task.task()));
         return claimed;
     }

@@ -65,8 +65,6 @@ final class ControlLocks {
         }
     }
 
-    private record Outcome<T>(T result, boolean isOutranked) {}
-
     private final TaskStoreConnections connections;
     private final ControlTable table;
     private final Map<Set<String>, Integer> failuresInARow = new ConcurrentHashMap<>();
@@ -103,10 +101,10 @@ final class ControlLocks {
      */
     <T> Optional<T> run(List<Set<String>> sets, Scope scope, List<TaskLimit> limits, SqlCallback<Transaction, T> work) {
         List<Set<String>> free = new ArrayList<>(sets);
-        Optional<Outcome<T>> outcome = Optional.empty();
-        for (int attempt = 0; attempt < MAX_ATTEMPTS && outcome.isEmpty() && !free.isEmpty(); attempt++) {
+        Optional<T> result = Optional.empty();
+        for (int attempt = 0; attempt < MAX_ATTEMPTS && result.isEmpty() && !free.isEmpty(); attempt++) {
             try {
-                outcome = tryOnce(free, scope, limits, work);
+                result = tryOnce(free, scope, limits, work);
             } catch (KeyLocks.MissingRowsException e) {
                 e.names.forEach(name -> run(
                         name,
@@ -114,10 +112,7 @@ final class ControlLocks {
                         transaction -> transaction.keys().createRows(name)));
             }
         }
-        for (Set<String> names : sets) {
-            recordAttempt(names, outcome.isPresent() && !outcome.get().isOutranked() && free.contains(names));
-        }
-        return outcome.map(Outcome::result);
+        return result;
     }
 
     /** Runs work for one name that claims no task, and so needs no limits. */
@@ -125,7 +120,8 @@ final class ControlLocks {
         return run(List.of(Set.of(name)), scope, List.of(), work);
     }
 
-    private void recordAttempt(Set<String> names, boolean isLocked) {
+    /** Records whether a claim has got the locks that it needed for these names. */
+    void recordAttempt(Set<String> names, boolean isLocked) {
         if (isLocked) {
             failuresInARow.remove(names);
         } else if (failuresInARow.merge(names, 1, Integer::sum) == FAILURES_BEFORE_WARNING) {
@@ -145,11 +141,11 @@ final class ControlLocks {
     }
 
     /** Runs the work, unless a row is missing or a set is only partly locked. Removes the busy sets from the list. */
-    private <T> Optional<Outcome<T>> tryOnce(
+    private <T> Optional<T> tryOnce(
             List<Set<String>> sets, Scope scope, List<TaskLimit> limits, SqlCallback<Transaction, T> work) {
         Set<String> names = union(sets);
         Set<String> missing = new HashSet<>();
-        Optional<Outcome<T>> result = connections.runInTransaction(session -> {
+        Optional<T> result = connections.runInTransaction(session -> {
             TaskDialect.of(session).shortenIdleLimit(session, IDLE_SECONDS);
             Set<String> locked =
                     scope == Scope.KEYS ? names : ControlTable.selectNames(session, LOCK.in(session), names);
@@ -164,8 +160,7 @@ final class ControlLocks {
             KeyLocks keys = new KeyLocks(session, connections.settings().cluster(), limits);
             boolean suspectsFrozenHolder =
                     sets.stream().anyMatch(set -> failuresInARow.getOrDefault(set, 0) >= USUAL_FAILURES);
-            T value = work.run(new Transaction(session, scope, locked, keys, suspectsFrozenHolder));
-            return Optional.of(new Outcome<>(value, keys.isOutranked()));
+            return Optional.of(work.run(new Transaction(session, scope, locked, keys, suspectsFrozenHolder)));
         });
         table.create(missing);
         return result;
