@@ -17,6 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.Lane;
@@ -275,7 +276,9 @@ public final class ClaimDispatcher {
                 // The holder of a key may leave its tasks to others.
                 retrySoon.run();
             }
-            return new Outcome(rows, transaction.keys().isOutranked() ? List.of() : held);
+            IntStream priorities =
+                    rows.tasks().stream().mapToInt(task -> task.flow().priority());
+            return new Outcome(rows, transaction.keys().hasBusyLaneAbove(priorities) ? List.of() : held);
         });
         List<Part> served = outcome.map(Outcome::served).orElse(List.of());
         parts.forEach(part -> locks.recordAttempt(part.locks(), served.contains(part)));

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.LimitUsage;
@@ -67,6 +68,8 @@ final class ControlledClaim {
     /** The highest turn of a due lane that this claim has read or written. */
     private Instant lastTurn;
 
+    private int highestTakenPriority = Integer.MIN_VALUE;
+
     /**
      * @param dueQueues the queues to claim from, each with the due time of its first task
      * @param needsTurns false if each part is a single queue without keys, which needs no stored lane
@@ -101,6 +104,7 @@ final class ControlledClaim {
         if (!keyed.isEmpty()) {
             laneTable.apply(signals.takeReady(laneTable, transaction.names(), keyed));
             laneTable.wakeForLimits(keyed, usage);
+            keys.ignoreBusy(lane -> usage.isFull(lane.task(), lane.key()));
         }
         for (int growth : GROWTH) {
             if (stillWanted() == 0 || !new Pass(growth).run()) {
@@ -149,6 +153,13 @@ final class ControlledClaim {
 
         boolean isOrdered() {
             return queue.keyed() && !usage.orderedWith(queue.task()).isEmpty();
+        }
+
+        /** A lower priority must not take the slots only because another node claims at the same moment. */
+        boolean isOutranked() {
+            return transaction.hasBrieflyBusyKeys()
+                    && !request.isOverdue(lane.dueAt())
+                    && keys.hasBusyLaneAbove(IntStream.of(queue.priority(), highestTakenPriority));
         }
 
         boolean isEmpty() {
@@ -212,10 +223,6 @@ final class ControlledClaim {
                 return false;
             }
             lockFirstLanes();
-            if (transaction.hasBrieflyBusyKeys() && keys.isOutranked()) {
-                // A lower priority must not take the slots only because another node claims at the same moment.
-                visits.removeIf(visit -> !request.isOverdue(visit.lane.dueAt()));
-            }
             loadFirstLanes();
             boolean needsMore = serve();
             laneTasks.claim(taken, now);
@@ -318,7 +325,7 @@ final class ControlledClaim {
             List<Visit> first = firstLanes().stream()
                     .filter(visit -> keys.holds(visit.lane.id()))
                     .toList();
-            if (first.isEmpty()) {
+            if (first.stream().allMatch(Visit::isOutranked)) {
                 return;
             }
             first.forEach(visit -> visit.isLoaded = true);
@@ -386,7 +393,7 @@ final class ControlledClaim {
             while (taken.size() < wanted && !waiting.isEmpty()) {
                 Visit visit = waiting.remove();
                 String task = visit.queue.task();
-                if (usage.available(visit.queue) == 0 || usage.isFull(task, visit.key())) {
+                if (usage.available(visit.queue) == 0 || usage.isFull(task, visit.key()) || visit.isOutranked()) {
                     // The lane keeps its turn.
                     continue;
                 } else if (!visit.isLoaded) {
@@ -418,6 +425,7 @@ final class ControlledClaim {
             visit.tasks.removeIf(task -> task.id().equals(id));
             taken.add(id);
             takenIds.add(id);
+            highestTakenPriority = Math.max(highestTakenPriority, visit.queue.priority());
             usage.addStart(visit.queue.task(), visit.key());
             if (visit.isOrdered()) {
                 advanced.add(visit.lane.id());

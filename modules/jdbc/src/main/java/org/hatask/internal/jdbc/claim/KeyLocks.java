@@ -8,6 +8,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.TaskLimit;
@@ -49,7 +51,6 @@ final class KeyLocks {
 
     private final Map<String, Set<String>> heldNamesByKey = new HashMap<>();
     private final Set<Lane.Id> busyLanes = new HashSet<>();
-    private int highestHeldPriority = Integer.MIN_VALUE;
 
     KeyLocks(SqlSession session, String cluster, List<TaskLimit> limits) {
         this.session = session;
@@ -76,7 +77,6 @@ final class KeyLocks {
                 heldNamesByKey
                         .computeIfAbsent(lane.key(), key -> new HashSet<>())
                         .addAll(names(lane));
-                highestHeldPriority = Math.max(highestHeldPriority, lane.priority());
             } else if (isBusy(lane)) {
                 busyLanes.add(lane);
             }
@@ -92,9 +92,15 @@ final class KeyLocks {
         return busyLanes;
     }
 
-    /** Returns whether a busy lane has a higher priority than all lanes that were locked. This counts like the busy lock of a name. */
-    boolean isOutranked() {
-        return busyLanes.stream().anyMatch(lane -> lane.priority() > highestHeldPriority);
+    /** Stops reporting these lanes as busy. Their keys are still not tried again. */
+    void ignoreBusy(Predicate<Lane.Id> lanes) {
+        busyLanes.removeIf(lanes);
+    }
+
+    /** Returns whether a busy lane has a higher priority than all of these. */
+    boolean hasBusyLaneAbove(IntStream priorities) {
+        int highest = priorities.max().orElse(Integer.MIN_VALUE);
+        return busyLanes.stream().anyMatch(lane -> lane.priority() > highest);
     }
 
     /** Inserts the missing rows of a name, and returns their number. The transaction must hold the lock of the name. */

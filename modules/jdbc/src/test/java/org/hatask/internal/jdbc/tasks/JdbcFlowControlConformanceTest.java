@@ -459,6 +459,26 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void theSignalOfAFullKeyDoesNotDecideWhetherALowerPriorityWaits() {
+        String running = submit("mail", "a");
+        assertThat(store.claim(request(ORDERED))).hasSize(1);
+        submit("mail", "a");
+        String low = submit("plain", null, -1);
+
+        List<String> besideFullKey = whileFirstKeyIsLocked(List.of(running), () -> runNext(ORDERED));
+
+        assertThat(besideFullKey).containsExactly(low);
+        assertThat(retries).hasValue(0);
+
+        String startable = submitUnderOtherLock(running);
+        submit("plain", null, -1);
+
+        List<String> besideStartableKey = whileFirstKeyIsLocked(List.of(startable), () -> runNext(ORDERED));
+
+        assertThat(besideStartableKey).isEmpty();
+    }
+
+    @Test
     void anOrderedKeyNeedsNoLockOfItsNameAndSurvivesTheLossOfItsRow() {
         List<String> tasks = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
         runNext();
