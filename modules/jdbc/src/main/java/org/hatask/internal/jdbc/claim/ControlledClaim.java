@@ -238,7 +238,7 @@ final class ControlledClaim {
             laneTable.save(changed, empty);
             // The next task of an ordered key may be in a lane that sleeps.
             laneTable.wake(advanced, Map.of());
-            return needsMore || hasMoreLanes;
+            return needsMore || (hasMoreLanes && visits.stream().noneMatch(Visit::isOutranked));
         }
 
         private int priority(Visit visit) {

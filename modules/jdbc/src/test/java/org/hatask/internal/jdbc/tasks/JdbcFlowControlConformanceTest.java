@@ -479,6 +479,17 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void aClaimThatWaitsForAHigherPriorityDoesNotGoThroughTheLowerKeys() {
+        String high = submit("mail", "a", 1);
+        submitBurst("mail", 150, Duration.ZERO);
+        store.runMaintenance();
+
+        int passes = whileFirstKeyIsLocked(List.of(high), () -> passesOfAClaim(ORDERED, 0));
+
+        assertThat(passes).isOne();
+    }
+
+    @Test
     void anOrderedKeyNeedsNoLockOfItsNameAndSurvivesTheLossOfItsRow() {
         List<String> tasks = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
         runNext();
@@ -684,7 +695,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
     @Test
     void maintenanceReadsTheCheckpointsPageByPage() {
-        submitBurst("mail", Duration.ofHours(1));
+        submitBurst("mail", 1500, Duration.ofHours(1));
         String insert = "INSERT INTO ha_task_checkpoint (cluster, id, content, children) ";
         jdbc.update(insert + "SELECT cluster, id, '1', 0 FROM ha_task");
         jdbc.update(insert + "VALUES ('shop', 'unused', '1', 0)");
@@ -704,7 +715,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     @CsvSource({"mail, 3600", "plain, 3600", "plain, 0"})
     @Extended
     void aNewKeyDoesNotWaitBehindTheSignalsOfABurst(String burstName, int dueInSeconds) {
-        submitBurst(burstName, Duration.ofSeconds(dueInSeconds));
+        submitBurst(burstName, 1500, Duration.ofSeconds(dueInSeconds));
         List<String> fresh =
                 IntStream.range(0, 5).mapToObj(i -> submit("mail", "new" + i)).toList();
         // The tasks of the burst cannot start, so that slots are free.
@@ -718,9 +729,25 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).isEmpty();
     }
 
-    private void submitBurst(String name, Duration delay) {
+    /** Claims at most one task of the name {@code mail}, and returns how often the claim has read the due lanes. */
+    private int passesOfAClaim(TaskLimit limit, int expectedTasks) {
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        AtomicInteger passes = new AtomicInteger();
+        observed.beforeStatement = () -> {
+            if (observed.statements.removeIf(sql -> sql.contains("ha_task_lane") && sql.contains("key_hash <> ''"))) {
+                passes.incrementAndGet();
+            }
+        };
+        try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
+            ClaimRequest one = request(limit).narrowedTo(Set.of("mail"), 1);
+            assertThat(other.claim(one)).hasSize(expectedTasks);
+        }
+        return passes.get();
+    }
+
+    private void submitBurst(String name, int keys, Duration delay) {
         Instant now = store.now();
-        store.submit(IntStream.range(0, 1500)
+        store.submit(IntStream.range(0, keys)
                 .mapToObj(i -> TaskRecord.submitted(
                                 UUID.randomUUID().toString(), name, "[]", now, "n1", null, delay, null, 1)
                         .withFlow(new TaskFlow("burst" + i, 0, false, null)))
