@@ -490,6 +490,16 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void theFirstPassOverABacklogNoticesThatANewLimitHasNoLocks() {
+        submitBurst("mail", 40, Duration.ZERO);
+        store.runMaintenance();
+
+        int passes = passesOfAClaim(new TaskLimit("account", Set.of("mail"), 1, null, true, false), 1);
+
+        assertThat(passes).as("before and after the rows are created").isEqualTo(2);
+    }
+
+    @Test
     void anOrderedKeyNeedsNoLockOfItsNameAndSurvivesTheLossOfItsRow() {
         List<String> tasks = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
         runNext();
