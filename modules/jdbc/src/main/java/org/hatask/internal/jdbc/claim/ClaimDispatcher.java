@@ -41,7 +41,7 @@ public final class ClaimDispatcher {
 
     private static final Logger log = LoggerFactory.getLogger(ClaimDispatcher.class);
 
-    /** A read of lanes without locks looks this far ahead, because it only estimates the time that the transaction will read. */
+    /** A read of lanes without locks looks this far ahead, because the transaction will read a later time. */
     private static final Duration LANE_LOOK_AHEAD = Duration.ofMillis(250);
 
     /** The same for rates. With a longer time, a rate of several starts per second would always seem to allow a start. */
@@ -173,8 +173,7 @@ public final class ClaimDispatcher {
             List<TaskQueue> keyed = blocked.stream()
                     .filter(queue -> queue.keyed() && open.containsKey(queue))
                     .toList();
-            LaneTable.withoutWork(session, keyed, usage, now.plus(LANE_LOOK_AHEAD))
-                    .forEach(open::remove);
+            LaneTable.withoutWork(session, keyed, usage, LANE_LOOK_AHEAD).forEach(open::remove);
         }
         return new OpenQueues(open, places);
     }

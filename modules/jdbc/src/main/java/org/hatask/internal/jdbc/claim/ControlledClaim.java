@@ -263,7 +263,7 @@ final class ControlledClaim {
                 List<Lane> lanes = due.getOrDefault(queue, List.of());
                 hasMoreLanes |= lanes.size() == atMost;
                 for (Lane lane : queue.keyed() ? lanes : List.of(laneWithoutKey(queue, lanes))) {
-                    lastTurn = later(lastTurn, lane.turn());
+                    lastTurn = lane.isDue(now) ? later(lastTurn, lane.turn()) : lastTurn;
                     if (!exhausted.contains(lane.id())
                             && !usage.isFull(queue.task(), lane.id().key())) {
                         visits.add(new Visit(queue, lane));
@@ -315,7 +315,8 @@ final class ControlledClaim {
         private Optional<Visit> afterLocking(Visit visit) {
             Lane.Id id = visit.lane.id();
             if (visit.queue.keyed() && keys.holds(id)) {
-                return laneTable.current(id).filter(lane -> lane.isDue(now)).map(lane -> new Visit(visit.queue, lane));
+                // The last holder may have read a later time, so a turn after now does not show that the lane sleeps.
+                return laneTable.current(id).map(lane -> new Visit(visit.queue, lane));
             }
             return keys.busyLanes().contains(id) ? Optional.empty() : Optional.of(visit);
         }

@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.claim;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -44,13 +45,13 @@ final class LaneTable {
             "SELECT # AS slot, %s, turn_at, due_at, limits_hash, blocked_by FROM {lanes}".formatted(ID);
 
     private static final Sql DUE = SubqueryBatch.first(":size", """
-            %s {index task_lane_turn} WHERE %s AND turn_at BETWEEN :firstTurn AND :lastTurn AND key_hash <> ''
+            %s {index task_lane_turn} WHERE %s AND turn_at >= :firstTurn AND turn_at < {nowPlus :ahead} AND key_hash <> ''
             ORDER BY {fixed cluster, task, priority} turn_at
             """.formatted(SELECT, IN_QUEUE));
 
     private static final Sql DUE_WITHOUT_KEY =
             new Sql(d -> "(%s {primaryKey} WHERE %s AND key_hash = '' AND %s LIMIT 1)"
-                    .formatted(SELECT, IN_QUEUE, d.filter("turn_at <= :lastTurn")));
+                    .formatted(SELECT, IN_QUEUE, d.filter("turn_at < {nowPlus :ahead}")));
 
     private static final Sql UNDER_OTHER_LIMITS =
             new Sql(d -> Stream.of("limits_hash > '' AND limits_hash < :limits#", "limits_hash > :limits#")
@@ -146,14 +147,14 @@ final class LaneTable {
                 row.getString("blocked_by"));
     }
 
-    /** Returns the first due lanes of each queue. */
+    /** Returns the first due lanes of each queue. Includes those that another claim has served or woken since {@link #now()}. */
     Map<TaskQueue, List<Lane>> due(List<TaskQueue> queues, int atMostEach) throws SQLException {
         Map<TaskQueue, List<Lane>> due = new HashMap<>();
         for (boolean keyed : List.of(true, false)) {
             due.putAll(SubqueryBatch.byItem(
                     session,
                     (keyed ? DUE : DUE_WITHOUT_KEY).in(session),
-                    Map.of("size", atMostEach, "firstTurn", SqlTimes.MIN, "lastTurn", Lane.lastDueTurn(now)),
+                    Map.of("size", atMostEach, "firstTurn", SqlTimes.MIN, "ahead", 1L),
                     queues.stream().filter(queue -> queue.keyed() == keyed),
                     queue -> parameters(Lane.Id.withoutKey(queue)),
                     LaneTable::read));
@@ -164,10 +165,10 @@ final class LaneTable {
     }
 
     /**
-     * Returns the queues with keys in which a claim would neither serve nor wake a lane until this time. Needs no lock: one statement reads
+     * Returns the queues with keys in which a claim would neither serve nor wake a lane within this time. Needs no lock: one statement reads
      * the signals and the lanes of a name, so it cannot miss a signal that another claim applies.
      */
-    static List<TaskQueue> withoutWork(SqlSession session, List<TaskQueue> queues, LimitUsage usage, Instant until)
+    static List<TaskQueue> withoutWork(SqlSession session, List<TaskQueue> queues, LimitUsage usage, Duration ahead)
             throws SQLException {
         // The signal that ends a halt has the name of the failed task, which may be any name of the order.
         Function<TaskQueue, Stream<TaskQueue>> related =
@@ -181,7 +182,7 @@ final class LaneTable {
         Map<TaskQueue, List<Work>> found = SubqueryBatch.byItem(
                 session,
                 WORK.in(session),
-                Map.of("size", fullKeys + 1, "firstTurn", SqlTimes.MIN, "lastTurn", until),
+                Map.of("size", fullKeys + 1, "firstTurn", SqlTimes.MIN, "ahead", ahead.toMillis()),
                 queues.stream().flatMap(related),
                 queue -> Map.of(
                         "task",

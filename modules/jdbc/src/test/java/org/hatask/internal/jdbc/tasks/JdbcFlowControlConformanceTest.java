@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.tasks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.tasks.JdbcTaskStoreConformanceTest.settings;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
@@ -497,6 +498,34 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         int passes = passesOfAClaim(new TaskLimit("account", Set.of("mail"), 1, null, true, false), 1);
 
         assertThat(passes).as("before and after the rows are created").isEqualTo(2);
+    }
+
+    @Test
+    void aClaimContinuesAKeyThatARivalHasServedMeanwhile() {
+        assumeTrue(database != Database.H2, "H2 has one time for a whole transaction");
+        IntStream.range(0, 80).forEach(i -> submit("mail", "a", 1));
+        submit("plain", null);
+        ClaimRequest own = request(ORDERED).narrowedTo(Set.of("mail", "plain"), 1);
+        RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
+        try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
+            AtomicInteger untilRival = new AtomicInteger();
+            for (int statement = 0; untilRival.get() <= 0; statement++) {
+                List<TaskRecord> earlier = new ArrayList<>();
+                untilRival.set(statement);
+                observed.beforeStatement = () -> {
+                    if (untilRival.decrementAndGet() == 0) {
+                        observed.connections.forEach(this::liftIdleTimeout);
+                        earlier.addAll(onOtherThread(() -> store.claim(own.narrowedTo(Set.of("mail"), 1))));
+                        onOtherThread(() -> succeed(earlier));
+                    }
+                };
+
+                List<TaskRecord> claimed = other.claim(own);
+
+                assertThat(claimed).extracting(TaskRecord::task).containsExactly("mail");
+                succeed(claimed);
+            }
+        }
     }
 
     @Test
