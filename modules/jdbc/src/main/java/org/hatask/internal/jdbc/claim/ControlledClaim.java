@@ -225,7 +225,8 @@ final class ControlledClaim {
             lockFirstLanes();
             loadFirstLanes();
             boolean needsMore = serve();
-            laneTasks.claim(taken, now);
+            // A start under a rate keeps the time for which the rate has allowed it.
+            laneTasks.claim(taken, usage.newStarts().isEmpty() ? laneTasks.lockedAt() : now);
             List<Lane> changed = new ArrayList<>();
             List<Lane.Id> empty = new ArrayList<>();
             for (Visit visit : visits) {

@@ -59,7 +59,7 @@ final class LaneTasks {
             """.formatted(COLUMNS));
 
     private static final String LOCK = """
-            SELECT %s {primaryKey}
+            SELECT {now} AS locked_at, %s {primaryKey}
             WHERE id IN (:ids) AND {workerMayClaim}
             FOR UPDATE SKIP LOCKED
             """.formatted(COLUMNS.replace("#", ""));
@@ -103,6 +103,7 @@ final class LaneTasks {
     private final SqlSession session;
     private final ClaimRequest request;
     private final TaskRows claimed;
+    private Instant lockedAt = Instant.EPOCH;
 
     LaneTasks(TaskStoreConnections connections, SqlSession session, ClaimRequest request) {
         this.connections = connections;
@@ -175,11 +176,19 @@ final class LaneTasks {
         for (Map.Entry<String, List<String>> group : idsByOthers.entrySet()) {
             for (List<String> batch : SqlSession.partition(group.getValue())) {
                 Map<String, ?> values = Map.of("ids", batch, "others", group.getKey());
-                locked.addAll(session.query(LOCK, JdbcClaim.parameters(request, values), Candidate::read));
+                locked.addAll(session.query(LOCK, JdbcClaim.parameters(request, values), row -> {
+                    lockedAt = SqlTimes.require(row, "locked_at");
+                    return Candidate.read(row);
+                }));
             }
         }
         locked.retainAll(Set.copyOf(tasks));
         return locked;
+    }
+
+    /** Returns when {@link #lock} last locked a task. */
+    Instant lockedAt() {
+        return lockedAt;
     }
 
     /** Claims locked tasks. */

@@ -523,6 +523,9 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                 List<TaskRecord> claimed = other.claim(own);
 
                 assertThat(claimed).extracting(TaskRecord::task).containsExactly("mail");
+                for (TaskRecord task : earlier) {
+                    assertThat(claimed.get(0).startedAt()).isAfterOrEqualTo(task.startedAt());
+                }
                 succeed(claimed);
             }
         }
