@@ -44,6 +44,7 @@ final class KeyLocks {
     private final String cluster;
     private final List<TaskLimit> limitsPerKey;
     private final Map<String, Long> firstRows = new HashMap<>();
+    private final Map<String, Set<String>> namesByTask = new HashMap<>();
     private final Set<Long> heldRows = new HashSet<>();
 
     /** Not tried again, because the transaction may have skipped signals of their keys. */
@@ -151,7 +152,7 @@ final class KeyLocks {
     }
 
     private Set<String> names(Lane.Id lane) {
-        return ControlLocks.connectedNames(lane.task(), limitsPerKey);
+        return namesByTask.computeIfAbsent(lane.task(), task -> ControlLocks.connectedNames(task, limitsPerKey));
     }
 
     private Stream<Long> rows(Lane.Id lane) {

@@ -114,6 +114,7 @@ public final class LaneMaintenance {
     /** A claim locks a key also for the name of its limit, which guards the rate of the key. */
     private static boolean prune(ControlLocks.Transaction transaction, List<RateId> rates) throws SQLException {
         Function<RateId, Lane.Id> asLane = rate -> new Lane.Id(rate.key(), rate.limit(), 0);
+        // LaneTable also makes the deletions follow the index.
         Set<Lane.Id> locked =
                 new LaneTable(transaction).lock(rates.stream().map(asLane).toList(), rates.size());
         RateTable.deleteIfExpired(
