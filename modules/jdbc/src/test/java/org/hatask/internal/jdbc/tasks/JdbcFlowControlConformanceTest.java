@@ -374,7 +374,9 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
                         .forEach(name ->
                                 claims.add(() -> node.claim(request(onePerKey).narrowedTo(Set.of(name), 2))));
             }
-            for (int finished = 0; finished < 72; ) {
+            int finished = 0;
+            for (int round = 0; finished < 72; round++) {
+                assertThat(round).as("rounds of claims").isLessThan(1000);
                 List<TaskRecord> running = new ArrayList<>();
                 for (Future<List<TaskRecord>> claim : threads.invokeAll(claims)) {
                     running.addAll(claim.get());
