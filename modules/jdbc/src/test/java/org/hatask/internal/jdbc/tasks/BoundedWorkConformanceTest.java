@@ -524,7 +524,14 @@ abstract class BoundedWorkConformanceTest {
                 .script(database.dialect(), 1)
                 .getBytes(StandardCharsets.UTF_8);
         new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
-        List.of("ha_task", "ha_task_history", "ha_task_lane", "ha_task_signal", "ha_task_rate", "ha_task_lock", "ha_batch")
+        List.of(
+                        "ha_task",
+                        "ha_task_history",
+                        "ha_task_lane",
+                        "ha_task_signal",
+                        "ha_task_rate",
+                        "ha_task_lock",
+                        "ha_batch")
                 .forEach(this::disableAutomaticStatistics);
         // The first store also makes the server load the definitions of the tables.
         rowsReadBy(store -> store.heldBy("nobody"));
