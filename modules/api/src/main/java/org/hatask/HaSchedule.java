@@ -27,7 +27,7 @@ public interface HaSchedule {
     /** Returns {@link TaskState#PENDING} between two runs, and otherwise the state of the current run. */
     TaskState state();
 
-    /** Returns the scheduled time of the current run, or else of the next run; null if the cron expression matches no date. */
+    /** Returns the scheduled time of the current run, or else of the next run; null if no scheduled time is left. */
     @Nullable
     Instant nextTime();
 
@@ -55,6 +55,9 @@ public interface HaSchedule {
     /** Returns whether this schedule is {@linkplain HaSchedules#pause paused}, or an operator has paused its whole task name. */
     boolean paused();
 
+    /** Returns whether the schedule has an {@linkplain Timing#until end}, and all its scheduled runs have finished or were skipped. */
+    boolean ended();
+
     /** Creates a schedule without runs, for a unit test. */
     static HaSchedule of(String task, String id, Timing timing, Instant nextTime) {
         return new ScheduleValue(
@@ -70,6 +73,7 @@ public interface HaSchedule {
                 List.of(),
                 null,
                 new ScheduleValue.TotalsValue(0, 0, 0, null),
+                false,
                 false);
     }
 

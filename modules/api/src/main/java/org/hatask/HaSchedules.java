@@ -28,7 +28,7 @@ public interface HaSchedules {
 
     /**
      * Creates a schedule, or replaces the schedule with the same task and id, even during a run. If nothing differs, the existing
-     * schedule continues unchanged.
+     * schedule continues unchanged. A schedule that has {@linkplain HaSchedule#ended ended} continues from now if the timing has further times.
      *
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param id 1 to 150 characters, unique among the schedules of the task
@@ -36,7 +36,8 @@ public interface HaSchedules {
      * @param arguments the arguments of the method, the same for every run
      * @return the schedule after the change
      * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, the id or
-     *     the cron expression is invalid, or the task's method security needs a user, which a scheduled run does not have
+     *     the cron expression is invalid, the interval or period exceeds 1000 years, the task's limit is ordered, or its method security
+     *     needs a user, which a scheduled run does not have
      */
     HaSchedule put(String task, String id, Timing timing, @Nullable Object... arguments);
 

@@ -1,13 +1,17 @@
 package org.hatask;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneId;
+import java.time.ZonedDateTime;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Determines the scheduled times of a schedule. Exactly one of {@code cron}, {@code rate} and {@code delay} is not null. Create an
- * instance with {@link #cron(String, ZoneId)}, {@link #atRate} or {@link #withDelay}.
+ * Determines the scheduled times of a schedule. Exactly one of {@code cron}, {@code rate}, {@code delay} and {@code period} is not null.
+ * Create an instance with {@link #cron(String, ZoneId)}, {@link #atRate}, {@link #withDelay} or {@link #every}. Instances are immutable,
+ * and truncate their times to milliseconds.
  */
 public interface Timing {
 
@@ -15,7 +19,7 @@ public interface Timing {
     @Nullable
     String cron();
 
-    /** Returns the time zone of the cron expression; null for the zone in which the cluster first stored the schedule. */
+    /** Returns the time zone of the cron expression or period; null for the zone in which the cluster first stored the schedule. */
     @Nullable
     ZoneId zone();
 
@@ -26,6 +30,41 @@ public interface Timing {
     /** Returns the interval between the end of a run and the next scheduled time, at least one millisecond, or null. */
     @Nullable
     Duration delay();
+
+    /** Returns the calendar period between two scheduled times, or null. */
+    @Nullable
+    Period period();
+
+    /** Returns the time from which the periods count; null without a period. */
+    @Nullable
+    Instant first();
+
+    /** Returns the earliest possible scheduled time, which is never before {@link #first}; null if there is no start. */
+    @Nullable
+    Instant start();
+
+    /** Returns the latest possible scheduled time; null if there is no end. */
+    @Nullable
+    Instant end();
+
+    /**
+     * Returns a copy with this inclusive start. A rate counts from the start, and a delay has its first run then. Times before the
+     * {@link HaSchedules#put} get no run.
+     *
+     * @throws IllegalArgumentException if the start is null, after the end, or outside the years 1 to 9998
+     */
+    default Timing startingAt(Instant start) {
+        return TimingValue.withBounds(this, TimingValue.require(start, "start"), end());
+    }
+
+    /**
+     * Returns a copy with this inclusive end. A late run or a retry may still start afterwards. A time after the year 9998 means no end.
+     *
+     * @throws IllegalArgumentException if the end is null, before the start, or before the year 1
+     */
+    default Timing until(Instant end) {
+        return TimingValue.withBounds(this, start(), TimingValue.require(end, "end"));
+    }
 
     /**
      * Creates a timing from a cron expression, for example {@code cron("0 30 2 * * *", ZoneId.of("Europe/Berlin"))}. The expression is
@@ -51,5 +90,17 @@ public interface Timing {
      */
     static Timing withDelay(Duration delay) {
         return new TimingValue(null, null, null, delay);
+    }
+
+    /**
+     * Creates a timing that starts at {@code first}, and repeats by the calendar at the same local time. Each time is {@code
+     * first.plus(period.multipliedBy(n))}, so with three months, 31 January is followed by 30 April and 31 July.
+     *
+     * @throws IllegalArgumentException if an argument is null, the period is zero or has a negative part, or {@code first} is outside the
+     *     years 1 to 9998
+     */
+    static Timing every(Period period, ZonedDateTime first) {
+        ZoneId zone = TimingValue.require(first, "first time").getZone();
+        return new TimingValue(null, zone, null, null, period, first.toInstant(), null, null);
     }
 }

@@ -11,7 +11,9 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.RecordComponent;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -138,7 +140,13 @@ class ApiValuesTest {
                 () -> children.add(
                         tasks.prepare(() -> desk.lend("Emma")).submit().id()));
         HaSchedules schedules = n1.bean(HaSchedules.class);
-        schedules.put("lend", "daily", Timing.atRate(Duration.ofDays(1)), "Ulysses");
+        ZonedDateTime tomorrow = ZonedDateTime.now(ZoneOffset.UTC).plusDays(1);
+        schedules.put(
+                "lend",
+                "daily",
+                Timing.every(Period.ofDays(1), tomorrow)
+                        .until(tomorrow.plusYears(1).toInstant()),
+                "Ulysses");
         schedules.runNow("lend", "daily", null);
         HaSchedule schedule = await().until(
                         () -> schedules.find("lend", "daily").orElseThrow(),

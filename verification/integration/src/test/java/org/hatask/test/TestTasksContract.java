@@ -9,7 +9,9 @@ import static org.mockito.Mockito.verify;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -209,6 +211,24 @@ abstract class TestTasksContract {
         shop.book("left", 1);
 
         assertThat(events).containsExactly("digest", "first");
+    }
+
+    @Test
+    void aScheduleWithAStartUsesTheClockOfTheTest() {
+        testTasks.moveClock(Duration.ofDays(10));
+        ZonedDateTime first =
+                testTasks.clock().instant().atZone(ZoneOffset.UTC).withNano(0).minusDays(1);
+        Timing weekly = Timing.every(Period.ofWeeks(1), first);
+
+        assertThat(schedules.put("shop.mail", "ann", weekly, "digest").nextTime())
+                .isEqualTo(first.plusWeeks(1).toInstant());
+        assertThat(schedules
+                        .put("shop.mail", "ann", weekly.until(first.toInstant()), "digest")
+                        .ended())
+                .isTrue();
+        testTasks.runSchedule("shop.mail", "ann", first.toInstant());
+
+        assertThat(events).containsExactly("digest");
     }
 
     @Test

@@ -22,7 +22,8 @@ public record ScheduleValue(
         List<Run> recentRuns,
         @Nullable Instant failedAt,
         Totals totals,
-        boolean paused)
+        boolean paused,
+        boolean ended)
         implements HaSchedule {
 
     /** Implements {@link HaSchedule.Totals}. */

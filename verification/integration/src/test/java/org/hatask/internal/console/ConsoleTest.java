@@ -14,7 +14,9 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -626,6 +628,13 @@ class ConsoleTest {
             search("MER-153");
             browser.click("#by-schedule .chips a");
             browser.awaitText("#title", "mail.send, customer-153");
+
+            ZonedDateTime first = ZonedDateTime.parse("2020-01-15T09:00+01:00[Europe/Berlin]");
+            Timing over = Timing.every(Period.ofMonths(3), first)
+                    .until(first.plusYears(1).toInstant());
+            schedules.put("mail.send", "customer-153", over, "anna", 3);
+            browser.awaitText("#details", "every 3 months in Europe/Berlin from", "Jan 2020", "Jan 2021", "ENDED");
+            judgeFully("schedule-ended");
         } finally {
             nodes.stop("shop");
         }

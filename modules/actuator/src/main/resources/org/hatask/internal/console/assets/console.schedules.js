@@ -6,7 +6,7 @@ import { h, s } from './console.dom.js';
 import { badge, cell, chips, empty, facts, failed, figure, link, longCell, pages, rowHeader, section, stateBadge, table, toneOf, unknown } from './console.parts.js';
 import { batchUrl, scheduleUrl, url } from './console.route.js';
 import { attempts, failure } from './console.task.js';
-import { duration, isoMillis, moment, number, plural, since } from './console.text.js';
+import { calendarPeriod, duration, fullMoment, isoMillis, moment, number, plural, since } from './console.text.js';
 
 const PAGE = 50;
 const RUNS = 20;
@@ -129,11 +129,17 @@ function timings({ timings: effective, declared }) {
   return effective.map(timing).join(', ') + (declared ? ` (overridden; the application declares ${declared.map(timing).join(', ')})` : '');
 }
 
-function timing({ cron, zone, rate: period, delay }) {
-  return cron ? `${cron}${zone ? ` ${zone}` : ''}` : period ? `every ${duration(isoMillis(period))}` : `${duration(isoMillis(delay))} after each run`;
+function timing({ cron, zone, rate, delay, period, first, start, end }) {
+  const repetition = cron ? `${cron}${zone ? ` ${zone}` : ''}` : period ? `every ${calendarPeriod(period)} in ${zone === 'Z' ? 'UTC' : zone}`
+    : rate ? `every ${duration(isoMillis(rate))}` : `${duration(isoMillis(delay))} after each run`;
+  const origin = first && first !== start ? `, counted from ${fullMoment(first)},` : '';
+  return repetition + origin + (start ? ` from ${fullMoment(start)}` : '') + (end ? ` until ${fullMoment(end)}` : '');
 }
 
-function next({ paused, state, dueAt, batches = {} }, now) {
+function next({ paused, ended, state, dueAt, batches = {} }, now) {
+  if (ended && state === 'PENDING' && !dueAt) {
+    return badge('quiet', 'ENDED');
+  }
   const waits = Object.values(batches).some(batch => !batch.endedAt);
   return paused ? badge('warn', 'PAUSED') : state !== 'PENDING' ? stateBadge(state) : !dueAt ? unknown('never')
     : [moment(dueAt, now), h('small', null, waits ? 'not before the batch has finished' : Date.parse(dueAt) > now ? `in ${since(now, dueAt)}` : 'due')];
@@ -183,7 +189,7 @@ function mainCommands(schedule, isNamePaused) {
 function furtherCommands(schedule) {
   return [
     scheduleCommand(schedule, {
-      verb: 'Change', effect: 'This cron expression overrides the declared timing in the whole cluster.',
+      verb: 'Change', effect: 'This cron expression overrides the declared timing in the whole cluster. A declared start and end still apply.',
       input: 'Second, minute, hour, day, month, weekday', body: cron => ({ cron }),
     }),
     schedule.declared && scheduleCommand(schedule, { verb: 'Restore', effect: 'The schedule uses the timing that the application declares.' }),

@@ -2,6 +2,7 @@
 
 const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' });
+const DATE = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' });
 const NUMBER = new Intl.NumberFormat('en-GB');
 const MAX_INDENT = 12;
 
@@ -46,6 +47,17 @@ export function since(start, end) {
 export function isoMillis(text) {
   const parts = /^PT(?:(\d+)H)?(?:(\d+)M)?(?:([\d.]+)S)?$/.exec(text ?? '');
   return parts ? ((Number(parts[1] ?? 0) * 60 + Number(parts[2] ?? 0)) * 60 + Number(parts[3] ?? 0)) * 1000 : null;
+}
+
+/** Formats a timestamp with its year and the browser's time zone. */
+export function fullMoment(time) {
+  return DATE.format(new Date(time));
+}
+
+/** Formats an ISO-8601 period such as P1Y6M. */
+export function calendarPeriod(text) {
+  const units = { Y: 'year', M: 'month', D: 'day' };
+  return [...text.matchAll(/(\d+)([YMD])/g)].map(([, count, unit]) => plural(Number(count), units[unit], `${units[unit]}s`)).join(' ');
 }
 
 /** Indents one line of JSON. Does not parse the JSON, because the text may be cut off, and a number may be too large for JavaScript. */

@@ -62,7 +62,8 @@ final class MissedRuns {
         }
         // An interval is first due at startup, so a slow startup would leave the application without a run for a whole
         // interval.
-        boolean hasInterval = timetable.timings().stream().anyMatch(timing -> timing.cron() == null);
+        boolean hasInterval =
+                timetable.timings().stream().anyMatch(timing -> timing.rate() != null || timing.delay() != null);
         Misfire misfire = declared == Misfire.SKIP && hasInterval ? Misfire.RUN_ONCE : declared;
         int times = timetable.countPassedTimes(now);
         String start = misfire == Misfire.RUN_ONCE && times > 1

@@ -12,6 +12,7 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.text.OneLine;
+import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param version incremented by the store with every change
  * @param createdAt when the row was inserted
  * @param movedTo the other name of a renamed task under which the schedule is stored; null if this row is the schedule itself
- * @param endedAt when the schedule was removed, or lost its last declaring node; null otherwise
+ * @param endedAt when the schedule was removed, or lost its last declaring node; null otherwise, also after the end of its timing
  * @param paused whether this schedule is paused, regardless of a pause of its task name
  * @param declaredTimings the timings of the application while an operator overrides them; null otherwise
  * @param declarations the nodes that declare the schedule; empty for a schedule of {@link org.hatask.HaSchedules}
@@ -117,28 +118,39 @@ public record Schedule(
         return isActive() && !paused && run == null ? timetable.next() : null;
     }
 
-    /** Applies the settings of the application. An operator's override stays in effect. */
+    /** Applies the settings of the application. An operator's override stays in effect, with the new start and end. */
     Schedule withSettings(List<Timing> timings, Misfire newMisfire, RunTemplate newTemplate, Instant now) {
         return edit(draft -> {
             draft.misfire = newMisfire;
             draft.template = newTemplate;
-            if (declaredTimings != null) {
-                draft.declaredTimings = timings;
-            } else {
-                draft.timetable = timetable.withTimings(timings, now, hasRun(RunKind.PLANNED));
-            }
+            draft.declaredTimings = declaredTimings == null ? null : timings;
+            List<Timing> wanted = declaredTimings == null ? timings : withBoundsOf(timings, timetable.timings());
+            draft.timetable = timetable.withTimings(wanted, now, hasRun(RunKind.PLANNED));
         });
     }
 
     /** Applies an operator's override, or with null removes it. The times that an override has skipped are not caught up. */
     Schedule withOverride(@Nullable Timing timing, Instant now) {
         List<Timing> ofApplication = Objects.requireNonNullElse(declaredTimings, timetable.timings());
-        List<Timing> wanted = timing == null ? ofApplication : List.of(withZoneOf(ofApplication, timing));
+        List<Timing> wanted = timing == null
+                ? ofApplication
+                : withBoundsOf(ofApplication, List.of(withZoneOf(ofApplication, timing)));
         Timetable current = declaredTimings == null ? timetable : timetable.withoutReplacedTimes(now);
         return edit(draft -> {
             draft.timetable = current.withTimings(wanted, now, hasRun(RunKind.PLANNED));
             draft.declaredTimings = timing == null ? null : ofApplication;
         });
+    }
+
+    /** Copies the start and the end. Only a schedule of {@link org.hatask.HaSchedules} has those, and it has one timing. */
+    private static List<Timing> withBoundsOf(List<Timing> others, List<Timing> timings) {
+        if (others.size() != 1) {
+            return timings;
+        }
+        Timing other = others.get(0);
+        return timings.stream()
+                .map(timing -> TimingValue.withBounds(timing, other.start(), other.end()))
+                .toList();
     }
 
     private static Timing withZoneOf(List<Timing> others, Timing timing) {

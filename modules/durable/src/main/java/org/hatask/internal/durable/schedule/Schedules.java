@@ -414,7 +414,8 @@ public final class Schedules {
                 history.recent().stream().map(RunHistory.PastRun::run).toList(),
                 failed == null ? null : failed.failedAt(),
                 history.totals(),
-                schedule.paused() || isPaused(schedule.identity().task(), pausedTasks));
+                schedule.paused() || isPaused(schedule.identity().task(), pausedTasks),
+                schedule.timetable().hasEnded());
         List<String> ids = history.recent().stream().map(RunHistory.PastRun::id).toList();
         return new ScheduleView(
                 view,

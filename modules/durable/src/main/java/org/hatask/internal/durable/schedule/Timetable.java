@@ -2,10 +2,10 @@ package org.hatask.internal.durable.schedule;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
-import java.util.ArrayList;
-import java.util.Collections;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -37,7 +37,7 @@ public record Timetable(
 
     private static final int MAX_CRON_LENGTH = 1000;
 
-    private static final Duration MAX_INTERVAL = Duration.ofDays(365_000);
+    private static final Duration MAX_INTERVAL = ChronoUnit.MILLENNIA.getDuration();
 
     /**
      * Timings that were replaced. Their scheduled times up to the replacement still run. If the change is reverted, the schedule continues
@@ -73,7 +73,9 @@ public record Timetable(
         for (Timing timing : timings) {
             String cron = timing.cron();
             Duration pause = timing.rate() != null ? timing.rate() : timing.delay();
+            Period period = timing.period();
             if ((cron != null && cron.length() > MAX_CRON_LENGTH)
+                    || (period != null && averageLength(period).compareTo(MAX_INTERVAL) > 0)
                     || (pause != null && pause.compareTo(MAX_INTERVAL) > 0)) {
                 throw new IllegalArgumentException(
                         "A schedule has a cron expression of more than " + MAX_CRON_LENGTH
@@ -101,7 +103,14 @@ public record Timetable(
 
     /** Drops the scheduled times that have passed. */
     Timetable restartAt(Instant now) {
-        return continueAt(nextTime(timings, now, now, now));
+        // A start is inclusive, also if it is the current time.
+        boolean hasStart = timings.stream().anyMatch(timing -> timing.start() != null);
+        return continueAt(nextTime(timings, now, hasStart ? now.minusMillis(1) : now, now));
+    }
+
+    /** Returns whether the timings have an end, and no scheduled time is left. */
+    boolean hasEnded() {
+        return next.equals(StoredTimes.NEVER) && timings.stream().anyMatch(timing -> timing.end() != null);
     }
 
     private Timetable continueAt(Instant time) {
@@ -122,12 +131,14 @@ public record Timetable(
         FormerTimings remaining =
                 new FormerTimings(former.timings(), nextTime(former.timings(), next, coveredUntil, finishedAt), until);
         Instant first = nextTime(timings, until, StoredTimes.later(coveredUntil, until), finishedAt);
-        return new Timetable(timings, zone, remaining.hasTimesLeft() ? remaining.next() : first, remaining);
+        return isWithinBounds(timings, remaining.next())
+                ? new Timetable(timings, zone, remaining.hasTimesLeft() ? remaining.next() : first, remaining)
+                : continueAt(first);
     }
 
     /** Returns the time from {@code next} to the following scheduled time, as if a run took no time; empty if no time follows. */
     Optional<Duration> period() {
-        Instant following = nextTime(timings, next, next, next);
+        Instant following = nextTime(withoutEnd(timings), next, next, next);
         return following.isAfter(next) ? Optional.of(Duration.between(next, following)) : Optional.empty();
     }
 
@@ -147,7 +158,8 @@ public record Timetable(
 
     /** Returns whether three later times have passed, or would have passed if the run for {@code next} had finished at once. */
     boolean isFarBehind(Instant now) {
-        Timetable remaining = this;
+        // Ignores the end, because the last runs of a schedule can stall too.
+        Timetable remaining = new Timetable(withoutEnd(timings), zone, next, former);
         for (int i = 0; i < 3 && !remaining.next.isAfter(now); i++) {
             remaining = remaining.advance(remaining.next, remaining.next);
         }
@@ -160,13 +172,16 @@ public record Timetable(
     }
 
     /**
-     * Changes the timings. A scheduled time that is already due is kept.
+     * Changes the timings. A scheduled time that is already due is kept, unless it has no run and is outside the new start and end.
      *
      * @param inRun whether the run for {@code next} exists. Comparing times is not enough, because the clocks of nodes differ slightly
      */
     Timetable withTimings(List<Timing> wanted, Instant now, boolean inRun) {
         if (wanted.equals(timings)) {
             return this;
+        }
+        if (hasEnded() || (!inRun && !isWithinBounds(wanted, next))) {
+            return new Timetable(wanted, zone, nextTime(wanted, now, now, now), null);
         }
         boolean keepsNext = inRun || !next.isAfter(now);
         // A change back to the former timings continues where those timings stopped.
@@ -180,29 +195,69 @@ public record Timetable(
                     wanted, zone, next, new FormerTimings(timingsOfNext, next, StoredTimes.later(next, now)));
         }
         FormerTimings replaced = former == null ? new FormerTimings(timings, next, now) : former;
-        return new Timetable(wanted, zone, nextTime(wanted, now, now, now), replaced);
+        boolean movesOnlyEnd = withoutEnd(wanted).equals(withoutEnd(timings));
+        return new Timetable(wanted, zone, movesOnlyEnd ? next : nextTime(wanted, now, now, now), replaced);
+    }
+
+    private static List<Timing> withoutEnd(List<Timing> timings) {
+        return timings.stream().map(timing -> timing.until(Instant.MAX)).toList();
+    }
+
+    private static boolean isWithinBounds(List<Timing> timings, Instant time) {
+        return timings.stream()
+                .allMatch(timing -> (timing.start() == null || !time.isBefore(timing.start()))
+                        && (timing.end() == null || !time.isAfter(timing.end())));
     }
 
     /**
      * Returns the first scheduled time after {@code coveredUntil}.
      *
-     * @param start a scheduled time from which a fixed rate counts
+     * @param origin a scheduled time from which a fixed rate without a start counts
      * @param finishedAt the end of the previous run, from which a fixed delay counts
      */
-    private Instant nextTime(List<Timing> candidates, Instant start, Instant coveredUntil, Instant finishedAt) {
-        List<Instant> times = new ArrayList<>(List.of(StoredTimes.NEVER));
+    private Instant nextTime(List<Timing> candidates, Instant origin, Instant coveredUntil, Instant finishedAt) {
+        Instant earliest = StoredTimes.NEVER;
         for (Timing timing : candidates) {
-            Duration rate = timing.rate();
-            if (timing.cron() != null) {
-                ZonedDateTime time = new CronTimes(timing.cron(), timing.zone()).next(coveredUntil.atZone(zone));
-                times.add(time == null ? StoredTimes.NEVER : time.toInstant());
-            } else if (rate != null) {
-                long periods = Duration.between(start, coveredUntil).dividedBy(rate);
-                times.add(start.plus(rate.multipliedBy(periods + 1)));
-            } else {
-                times.add(finishedAt.plus(Objects.requireNonNull(timing.delay())));
+            Instant time = nextTimeIgnoringEnd(timing, origin, coveredUntil, finishedAt);
+            if (timing.end() == null || !time.isAfter(timing.end())) {
+                earliest = StoredTimes.earlier(earliest, time);
             }
         }
-        return Collections.min(times);
+        return earliest;
+    }
+
+    private Instant nextTimeIgnoringEnd(Timing timing, Instant origin, Instant coveredUntil, Instant finishedAt) {
+        Instant start = timing.start();
+        Instant after = start == null ? coveredUntil : StoredTimes.later(coveredUntil, start.minusMillis(1));
+        if (timing.cron() != null) {
+            ZonedDateTime time = new CronTimes(timing.cron(), timing.zone()).next(after.atZone(zone));
+            return time == null ? StoredTimes.NEVER : time.toInstant();
+        } else if (timing.period() != null) {
+            return nextByCalendar(Objects.requireNonNull(timing.first()).atZone(timing.zone()), timing.period(), after);
+        } else if (start != null && start.isAfter(coveredUntil)) {
+            return start;
+        } else if (timing.rate() != null) {
+            // A time between two milliseconds would be stored as the earlier one, and then be due again.
+            Duration rate = timing.rate().truncatedTo(ChronoUnit.MILLIS);
+            Instant from = Objects.requireNonNullElse(start, origin);
+            return from.plus(rate.multipliedBy(Duration.between(from, after).dividedBy(rate) + 1));
+        }
+        return finishedAt.plus(Objects.requireNonNull(timing.delay()));
+    }
+
+    private static Instant nextByCalendar(ZonedDateTime first, Period period, Instant after) {
+        // Months and days differ in length, so the search starts one period before the estimate.
+        long estimate = Duration.between(first.toInstant(), after).dividedBy(averageLength(period));
+        for (int count = Math.toIntExact(Math.max(0, estimate - 1)); ; count++) {
+            Instant time = first.plus(period.multipliedBy(count)).toInstant();
+            if (time.isAfter(after)) {
+                return time;
+            }
+        }
+    }
+
+    private static Duration averageLength(Period period) {
+        long months = period.getYears() * 12L + period.getMonths();
+        return ChronoUnit.MONTHS.getDuration().multipliedBy(months).plusDays(period.getDays());
     }
 }

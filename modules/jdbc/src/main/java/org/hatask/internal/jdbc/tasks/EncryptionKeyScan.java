@@ -98,6 +98,7 @@ final class EncryptionKeyScan {
     private long outdatedInPass;
     private long outdatedInLastPass;
     private boolean completionLogged;
+    private boolean hadKeysOfAllSchedules;
     private volatile long withoutEncryptionKey;
 
     private record RowKeyIds(String cluster, String id, List<@Nullable String> keyIds) {}
@@ -249,7 +250,10 @@ final class EncryptionKeyScan {
             connections.encryptedColumns().refreshHashSecret(session);
             return true;
         });
-        withoutEncryptionKeyInPass += schedules.countWithoutEncryptionKey();
+        // Ended schedules accumulate, so a healthy node reads them only in its first pass.
+        long unreadableSchedules = schedules.countWithoutEncryptionKey(inTransition || !hadKeysOfAllSchedules);
+        hadKeysOfAllSchedules = unreadableSchedules == 0;
+        withoutEncryptionKeyInPass += unreadableSchedules;
         updateWithoutEncryptionKey(withoutEncryptionKeyInPass);
         boolean complete = outdatedInPass == 0 && withoutEncryptionKeyInPass == 0;
         if (inTransition

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.schedule.Schedule;
@@ -282,8 +283,9 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
         return outdated.size();
     }
 
-    long countWithoutEncryptionKey() {
-        return count("NOT ({decryptable})");
+    /** @param all false to leave out the schedules that have ended, are paused or have a run, so that an index can skip them */
+    long countWithoutEncryptionKey(boolean all) {
+        return count("NOT ({decryptable})" + (all ? "" : " AND due_at >= :earliest AND due_at < :never"));
     }
 
     long countQuarantined() {
@@ -292,7 +294,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     private long count(String condition) {
         String sql = "SELECT COUNT(*) FROM {schedules} WHERE cluster = {cluster} AND " + condition;
-        return connections.queryLong(sql, Map.of());
+        return connections.queryLong(sql, Map.of("earliest", Instant.EPOCH, "never", StoredTimes.NEVER));
     }
 
     /** Returns the valid rows of a query, and quarantines the others. */

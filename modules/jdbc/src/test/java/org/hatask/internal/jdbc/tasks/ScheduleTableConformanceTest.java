@@ -8,11 +8,13 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.HaSchedule;
@@ -100,8 +102,12 @@ public abstract class ScheduleTableConformanceTest {
     }
 
     private static Schedule withAllValues(long version) {
-        List<Timing> timings =
-                List.of(Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")), Timing.withDelay(Duration.ofMillis(5)));
+        List<Timing> timings = List.of(
+                Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")),
+                Timing.withDelay(Duration.ofMillis(5)),
+                Timing.every(Period.of(1, 2, 3), NOW.atZone(ZoneId.of("Asia/Tokyo")))
+                        .startingAt(NOW.plusSeconds(1))
+                        .until(NOW.plusSeconds(2)));
         HaSchedule.Run run =
                 new ScheduleValue.RunValue(NOW, NOW, NOW.plusMillis(7), 2, "n1", HaSchedule.Outcome.FAILED, SECRET);
         return new Schedule(
@@ -294,6 +300,10 @@ public abstract class ScheduleTableConformanceTest {
                 "timings = '[{\"cron\":\"x\"}]'",
                 "timings = '" + Collections.nCopies(101, "{\"rate\":1}") + "'",
                 "declarations = '[{\"names\":[],\"settings\":\"\",\"nodes\":[]}]'",
+                "timings = '[{\"period\":\"P1D\",\"zone\":\"Z\"}]'",
+                "timings = '[{\"period\":\"P1D\",\"first\":0}]'",
+                "timings = '[{\"period\":\"P0D\",\"zone\":\"Z\",\"first\":0}]'",
+                "timings = '[{\"rate\":1,\"start\":2,\"end\":1}]'",
                 "default_zone = 'Mars'",
                 "misfire = 'x'",
                 "run_id = 'x'",
@@ -333,6 +343,25 @@ public abstract class ScheduleTableConformanceTest {
                 .extracting(row -> row.identity().id())
                 .containsExactly("sound");
         assertThat(store.counts().unreadable()).isEqualTo(changes.length);
+    }
+
+    @Test
+    void theCheckOfEncryptionKeysReadsEndedSchedulesOnlyWhileAKeyIsMissing() {
+        ScheduleStore withOtherKey = store(OLD).schedules();
+        ScheduleTable table = (ScheduleTable) store(KEY).schedules();
+        AtomicLong nanos = new AtomicLong();
+        EncryptionKeyScan scan = new EncryptionKeyScan(
+                table.connections(),
+                table,
+                () -> nanos.addAndGet(Duration.ofMinutes(1).toNanos()));
+        scan.runBatch();
+        withOtherKey.insert(schedule("ended", StoredTimes.NEVER));
+        withOtherKey.insert(schedule("waiting", NOW));
+
+        scan.runBatch();
+        assertThat(scan.withoutEncryptionKey()).isOne();
+        scan.runBatch();
+        assertThat(scan.withoutEncryptionKey()).isEqualTo(2);
     }
 
     @Test

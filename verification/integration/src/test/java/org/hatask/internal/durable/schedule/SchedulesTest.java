@@ -9,6 +9,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.Period;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
@@ -50,6 +51,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
@@ -706,6 +708,73 @@ class SchedulesTest {
         assertThat(node.remove("nightly", "anna")).isFalse();
         assertThat(node.find("nightly", "anna")).isEmpty();
         assertThat(store.waiting()).isEmpty();
+    }
+
+    private static Timing dailyUntil(String end) {
+        return Timing.every(Period.ofDays(1), at("02T02:00").atZone(ZoneId.of("Europe/Berlin")))
+                .until(at(end));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"often, 1", "each, 3", "skipping, 0"})
+    void afterAPauseBeyondTheEndTheMisfirePolicyAppliesToTheTimesUntilTheEnd(String task, int runs) {
+        Schedules node = node();
+        put(node, Tasks.of(Often.class, task), "a", dailyUntil("04T02:00"), "[]");
+        node.pause(task, "a", true);
+        database.now = at("20T12:00");
+        assertThat(node.pause(task, "a", false).orElseThrow().ended()).isFalse();
+
+        if (runs == 0) {
+            change(begin(task));
+        }
+        IntStream.range(0, runs).forEach(i -> run(task, Duration.ofSeconds(1)));
+
+        assertThat(node.find(task, "a").orElseThrow())
+                .extracting(HaSchedule::ended, HaSchedule::totals)
+                .containsExactly(
+                        true,
+                        new ScheduleValue.TotalsValue(
+                                runs, 0, 3, claimed.schedule().scheduledFor()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"often", "each", "skipping"})
+    void aScheduleRunsAtItsEndAndIsNotPolledUntilItIsExtended(String name) {
+        TaskDefinition task = Tasks.of(Often.class, name);
+        Schedules node = node();
+        put(node, task, "a", dailyUntil("02T02:00"), "[]");
+        database.now = at("02T02:00").plusSeconds(1);
+        run(name, Duration.ofMinutes(1));
+        database.now = at("10T12:00");
+        node.run(name, "a", null);
+        run(name, Duration.ofMinutes(1));
+        Schedule ended = only(name);
+
+        assertThat(put(node, task, "a", dailyUntil("02T02:00"), "[]"))
+                .extracting(HaSchedule::ended, HaSchedule::nextTime, HaSchedule::dueAt)
+                .containsExactly(true, null, null);
+        assertThat(only(name)).isEqualTo(ended);
+        assertThat(store.schedules().poll(at("30T00:00"), "", 10)).isEmpty();
+
+        assertThat(put(node, task, "a", dailyUntil("20T02:00"), "[]").nextTime())
+                .isEqualTo(at("11T02:00"));
+        assertThat(missed).isEmpty();
+    }
+
+    @Test
+    void anOverrideFollowsTheStartAndTheEndOfTheApplication() {
+        TaskDefinition task = Tasks.of(Jobs.class, "nightly");
+        Schedules node = node();
+        put(node, task, "a", dailyUntil("03T02:00"), "[]");
+
+        node.override("nightly", "a", Timing.cron("0 0 15 * * *", ZoneOffset.UTC));
+
+        assertThat(only("nightly").dueAt()).isEqualTo(at("02T15:00"));
+        database.now = at("02T15:00");
+        run("nightly", Duration.ofMinutes(1));
+        assertThat(node.find("nightly", "a").orElseThrow().ended()).isTrue();
+        assertThat(put(node, task, "a", dailyUntil("09T02:00"), "[]").nextTime())
+                .isEqualTo(at("03T15:00"));
     }
 
     @Test
