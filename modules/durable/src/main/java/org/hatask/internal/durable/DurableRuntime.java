@@ -102,7 +102,7 @@ class DurableRuntime extends DurableMode {
                 manager::nextId,
                 this::onChanged,
                 dependencies.events());
-        schedules = new ScheduleRuntime(store, reservedStore, dependencies.coordination(), node, limits, jobs);
+        schedules = new ScheduleRuntime(store, reservedStore, dependencies.coordination(), node, jobs);
         batches = new Batches(
                 store, reservedStore, dependencies, settings.retention(), manager::nextId, this::announce, jobs);
         FailureHandlers handlers = new FailureHandlers(store, registry, cluster, dependencies.codec(), manager::nextId);

@@ -8,10 +8,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.watch.LimitCheck;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.WatchedSchedules;
 import org.hatask.internal.durable.worker.BackgroundJobs;
@@ -42,13 +42,12 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
             TaskStore reserved,
             CoordinationStore coordination,
             SchedulingNode node,
-            ClusterLimits limits,
             BackgroundJobs jobs) {
         this.jobs = jobs;
         declared = new DeclaredSchedules(reserved, node, new ScheduleTakeover(coordination, node.cluster())::takeOver);
         scheduler = new Scheduler(reserved, node, declared);
         schedules = new Schedules(store, node, new Scheduler(store, node, declared), this::pollSoon);
-        stalled = new StalledSchedules(store, node.registry(), limits);
+        stalled = new StalledSchedules(store, node.registry());
     }
 
     @Override
@@ -155,7 +154,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     }
 
     @Override
-    public List<StalledSchedule> findStalled() {
-        return stalled.find();
+    public List<StalledSchedule> findStalled(LimitCheck limits) {
+        return stalled.find(limits);
     }
 }

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.schedule;
 
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.HashMap;
@@ -12,11 +11,11 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.definition.TaskRegistry;
-import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.watch.LimitCheck;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.Standstill;
 
@@ -30,7 +29,6 @@ final class StalledSchedules {
 
     private final TaskStore store;
     private final TaskRegistry registry;
-    private final ClusterLimits limits;
 
     /**
      * The versions of the schedules that waited in the last check. A wait is reported only if two checks find it, because a run needs a
@@ -38,10 +36,9 @@ final class StalledSchedules {
      */
     private Map<Schedule.Identity, Long> versions = Map.of();
 
-    StalledSchedules(TaskStore store, TaskRegistry registry, ClusterLimits limits) {
+    StalledSchedules(TaskStore store, TaskRegistry registry) {
         this.store = store;
         this.registry = registry;
-        this.limits = limits;
     }
 
     /** Returns whether a run fails so that its schedule misses several times. One failure before a long attempt is not enough. */
@@ -50,7 +47,7 @@ final class StalledSchedules {
     }
 
     /** Makes one check, and returns at most one schedule for each task. */
-    List<StalledSchedule> find() {
+    List<StalledSchedule> find(LimitCheck limits) {
         Instant now = store.now();
         Instant threshold = now.minus(Standstill.PATIENCE);
         List<Schedule> page = store.schedules().poll(threshold, "", PAGE_SIZE);
@@ -62,7 +59,6 @@ final class StalledSchedules {
                 .stream()
                 .collect(Collectors.toMap(TaskRecord::id, run -> run));
         Set<String> pausedNames = runs.values().stream().anyMatch(run -> run.isDue(now)) ? store.paused() : Set.of();
-        LimitHolds holds = new LimitHolds(store, now);
         Map<String, StalledSchedule> byTask = new TreeMap<>();
         Map<Schedule.Identity, Long> seen = new HashMap<>();
         for (Schedule schedule : page) {
@@ -85,7 +81,7 @@ final class StalledSchedules {
                     seen.put(identity, schedule.version());
                     isStalled = hasWaitedBefore(schedule)
                             && times.isFarBehind(now)
-                            && waitsWithoutReason(run, threshold, holds);
+                            && waitsWithoutReason(run, threshold, limits);
                 }
             }
             if (isStalled) {
@@ -102,13 +98,11 @@ final class StalledSchedules {
     }
 
     /** Returns whether the run has been due since the threshold, and no limit explains the wait. */
-    private boolean waitsWithoutReason(TaskRecord run, Instant threshold, LimitHolds holds) {
+    private static boolean waitsWithoutReason(TaskRecord run, Instant threshold, LimitCheck limits) {
         // An interrupted run keeps its due time.
         TaskAttempt last = run.lastAttempt();
         Instant since =
                 last == null || last.endedAt() == null ? run.dueAt() : StoredTimes.later(run.dueAt(), last.endedAt());
-        return !since.isAfter(threshold)
-                && ClusterLimits.applyingTo(registry.names(run.task()), limits.effective()).stream()
-                        .noneMatch(limit -> holds.mayHold(limit, run, Duration.between(since, threshold)));
+        return !since.isAfter(threshold) && !limits.mayHold(run, since);
     }
 }

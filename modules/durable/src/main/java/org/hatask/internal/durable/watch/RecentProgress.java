@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.model.ActivityRecord;
 import org.hatask.internal.durable.model.StoredTimes;
@@ -15,7 +16,7 @@ import org.hatask.internal.durable.model.TaskStore;
 
 /**
  * Tracks the progress of each task name on all nodes: the successes and failures, and the starts of the attempts that a check finds running.
- * Not thread-safe.
+ * One thread refreshes; any thread may read.
  */
 final class RecentProgress {
 
@@ -24,7 +25,7 @@ final class RecentProgress {
 
     private record Counter(Instant minute, String source, String task) {}
 
-    private final Map<String, Instant> lastProgress = new HashMap<>();
+    private final Map<String, Instant> lastProgress = new ConcurrentHashMap<>();
     private Map<Counter, Long> counts = Map.of();
 
     /** Reads the stored activity. A count that has grown since the last call means an outcome at this time. */

@@ -20,6 +20,7 @@ import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.flow.ClusterLimits;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -37,9 +38,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Every node checks the whole cluster, but has only the number of its own slots. So another node counts as full while it runs any task.
  *
- * <p>One thread calls {@link #check} and owns the state; any thread may read the result.
+ * <p>One thread calls {@link #check} and owns the state; any thread may read the result and call {@link #mayHold}.
  */
-public final class StandstillDetector {
+public final class StandstillDetector implements LimitCheck {
 
     /** A task that has waited for another node is reported no sooner than this after the end of that wait. */
     private static final Duration TIME_TO_CLAIM = Duration.ofSeconds(5);
@@ -56,7 +57,13 @@ public final class StandstillDetector {
     /** Since when all checks have found nodes on other database servers. Null if the last check has found none. */
     private @Nullable Instant serversDifferSince;
 
+    /** Null unless the last check has found due tasks. */
+    private volatile @Nullable Observation observation;
+
     private volatile Standstill standstill = Standstill.NONE;
+
+    /** The reasons that a check has found, the time of that check, and since when all checks have tracked the progress. */
+    private record Observation(WaitReasons reasons, Instant at, Instant since) {}
 
     /** The first task of a name, and since when the checks have found no reason for its wait. */
     private record Wait(String taskId, int attemptsSoFar, Instant since) {}
@@ -90,6 +97,7 @@ public final class StandstillDetector {
         if (nodesOnOtherServers.isEmpty()) {
             checkDueTasks(backlog, worker);
         } else {
+            observation = null;
             standstill = new Standstill(List.of(), true, null, null, nodesOnOtherServers);
         }
     }
@@ -122,6 +130,7 @@ public final class StandstillDetector {
                 .toList();
         StoreFailure writeFailure = ifLasting(worker.writeFailure());
         if (firstTasks.isEmpty() && writeFailure == null) {
+            observation = null;
             waitsByName = Map.of();
             standstill = Standstill.NONE;
             return;
@@ -130,6 +139,8 @@ public final class StandstillDetector {
         List<TaskRecord> running = store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX));
         progress.refresh(store, running, now);
         WaitReasons reasons = new WaitReasons(registry, backlog, worker, running, now);
+        Observation last = observation;
+        observation = new Observation(reasons, now, last == null ? now : last.since());
         Map<String, Wait> stillWaiting = new HashMap<>();
         List<Standstill.StalledTasks> stalled = new ArrayList<>();
         for (TaskRecord first : firstTasks) {
@@ -157,6 +168,17 @@ public final class StandstillDetector {
                 new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure(), writeFailure, List.of());
     }
 
+    /** Applies the rule for the first task of a name to any due task, with the facts of the last check. */
+    @Override
+    public boolean mayHold(TaskRecord task, Instant since) {
+        List<TaskLimit> taskLimits = ClusterLimits.applyingTo(registry.names(task.task()), limits.effective());
+        Observation last = observation;
+        return !taskLimits.isEmpty()
+                && (last == null
+                        || last.reasons().isHeldByLimit(task, taskLimits)
+                        || !standsStill(task, taskLimits, StoredTimes.later(since, last.since()), last.at()));
+    }
+
     private static @Nullable StoreFailure ifLasting(@Nullable StoreFailure failure) {
         return failure != null && failure.hasLasted(Standstill.PATIENCE) ? failure : null;
     }
@@ -175,6 +197,7 @@ public final class StandstillDetector {
 
     /** Forgets all waits. */
     public void reset() {
+        observation = null;
         serversDifferSince = null;
         waitsByName = Map.of();
         standstill = Standstill.NONE;

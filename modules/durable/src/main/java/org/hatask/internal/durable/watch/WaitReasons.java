@@ -63,7 +63,12 @@ final class WaitReasons {
         return (!nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self)))
                 || running.stream()
                         .anyMatch(other -> other.id().equals(task.flow().predecessor()))
-                || limits.stream().anyMatch(limit -> isReached(limit, task) || mayWaitForEarlierTask(limit));
+                || isHeldByLimit(task, limits);
+    }
+
+    /** Returns whether running attempts use up a limit of the task, or the task may wait for an earlier task of its key. */
+    boolean isHeldByLimit(TaskRecord task, List<TaskLimit> limits) {
+        return limits.stream().anyMatch(limit -> isReached(limit, task) || mayWaitForEarlierTask(limit));
     }
 
     private boolean isFull(Node node, TaskRecord task, Node self) {

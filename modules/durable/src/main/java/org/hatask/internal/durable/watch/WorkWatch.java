@@ -124,6 +124,6 @@ public final class WorkWatch implements TaskFeature {
     }
 
     private void checkSchedules() {
-        stalledSchedules = schedules.findStalled();
+        stalledSchedules = schedules.findStalled(standstills);
     }
 }

@@ -7,6 +7,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
@@ -17,15 +19,21 @@ import org.hatask.TaskKey;
 import org.hatask.Timing;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.durable.H2Stores;
+import org.hatask.internal.durable.admin.ActivityRecorder;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskFlow;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.watch.StalledSchedule;
+import org.hatask.internal.durable.watch.StandstillDetector;
+import org.hatask.internal.durable.worker.WorkerStatus;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.health.Verdict;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -63,8 +71,13 @@ class StalledSchedulesTest {
             .map(name -> Tasks.of(Jobs.class, name))
             .toList());
     private final ClusterState cluster = new ClusterState(aNode("n1", "i1").build(), Runnable::run);
-    private final StalledSchedules detector =
-            new StalledSchedules(store, registry, new ClusterLimits(store, registry, cluster::view, () -> {}));
+    private final StandstillDetector standstills = new StandstillDetector(
+            store,
+            registry,
+            cluster::view,
+            new Verdict(cluster::view, new FakeHealthGate(), System::nanoTime),
+            new ClusterLimits(store, registry, cluster::view, () -> {}));
+    private final StalledSchedules detector = new StalledSchedules(store, registry);
 
     /** Stores a schedule with a run that is due now, and whose id is the name of the task. */
     private void submitRun(String task, Timing timing) {
@@ -100,7 +113,10 @@ class StalledSchedulesTest {
         List<StalledSchedule> found = List.of();
         for (int passed = 0; passed < seconds; passed += 10) {
             now = now.plusSeconds(10);
-            found = detector.find();
+            standstills.check(
+                    new StandstillDetector.Backlog(store.waiting(), store.paused(), Set.of()),
+                    new WorkerStatus(Set.of(), Set.of(), null, null));
+            found = detector.find(standstills);
         }
         return found.stream().map(StalledSchedule::task).toList();
     }
@@ -154,26 +170,51 @@ class StalledSchedulesTest {
         submitRun("slow", OFTEN);
         submit("other", "single", null);
         start("other");
-        assertThat(stalledAfter(50)).isEmpty();
+        assertThat(stalledAfter(60)).isEmpty();
 
         store.change("other", task -> Transitions.markSucceeded(task, now, "null"));
         assertThat(stalledAfter(40)).containsExactly("single", "slow");
     }
 
     @Test
-    void aConcurrencyExcusesARunOnlyIfTheTasksBeforeItUseItUp() {
+    void aConcurrencyExcusesARunOnlyWhileRunningTasksUseItUp() {
         submit("first", "left", null);
         submit("second", "left", null);
         now = now.plusSeconds(1);
         submitRun("left", OFTEN);
         submitRun("right", OFTEN);
+        List.of("first", "second").forEach(this::start);
         assertThat(stalledAfter(60)).isEmpty();
 
         for (String id : List.of("first", "second")) {
-            start(id);
             store.change(id, task -> Transitions.markSucceeded(task, now, "null"));
         }
         assertThat(stalledAfter(10)).containsExactly("left", "right");
+    }
+
+    @Test
+    void aLimitThatLooksFreeExcusesARunOnlyWhileItsShortTasksEnd() {
+        ActivityRecorder activity = new ActivityRecorder(store, Map::of, System::nanoTime);
+        submit("short", "left", null);
+        submitRun("right", OFTEN);
+        TaskRecord running =
+                store.find(List.of("short")).get(0).claimedBy(new Lease("w", "n2"), now, 0, NodeLoss.RERUN);
+        for (int i = 0; i < 8; i++) {
+            activity.countChange(new TaskChange(running, Transitions.markSucceeded(running, now, "null")));
+            activity.flush();
+            assertThat(stalledAfter(10)).isEmpty();
+        }
+
+        assertThat(stalledAfter(30)).containsExactly("right");
+    }
+
+    @Test
+    void aNewNodeWatchesARateForOneIntervalBeforeItReportsARun() {
+        submitRun("slow", OFTEN);
+        now = now.plusSeconds(3600);
+
+        assertThat(stalledAfter(90)).isEmpty();
+        assertThat(stalledAfter(10)).containsExactly("slow");
     }
 
     @Test
@@ -182,10 +223,10 @@ class StalledSchedulesTest {
         submit("otherKey", "book", "b");
         now = now.plusSeconds(1);
         submitRun("book", OFTEN, "a");
+        List.of("earlier", "otherKey").forEach(this::start);
         assertThat(stalledAfter(60)).isEmpty();
 
         submit("later", "book", "a");
-        start("earlier");
         store.change("earlier", task -> Transitions.markSucceeded(task, now, "null"));
         assertThat(stalledAfter(10)).containsExactly("book");
     }
