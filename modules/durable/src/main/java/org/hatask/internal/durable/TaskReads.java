@@ -143,6 +143,11 @@ public final class TaskReads {
                 .findUnrunnable(manager.store().waiting());
     }
 
+    /** Returns the names whose due tasks waited for a slot in the last check, without reading the store. */
+    public Set<String> waitingForSlots() {
+        return manager.mode().runtime().watch.standstills().waitingForSlots();
+    }
+
     /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
     public @Nullable DurableStatus status() {
         return manager.mode().status();

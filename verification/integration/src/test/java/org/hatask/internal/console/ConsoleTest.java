@@ -244,6 +244,32 @@ class ConsoleTest {
         }
     }
 
+    static class Printer {
+
+        private final CountDownLatch printed = new CountDownLatch(1);
+
+        @HaTask(
+                name = "print",
+                delivery = Delivery.DURABLE,
+                slots = 1,
+                retry = @Retry(maxAttempts = 2, delay = "1h", maxDelay = "1h"))
+        public void print(boolean jams) throws InterruptedException {
+            if (jams) {
+                throw new IllegalStateException("the paper has jammed");
+            }
+            printed.await();
+        }
+
+        public void finish() {
+            printed.countDown();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(Printer.class)
+    static class Printing {}
+
     static class Wordy {
 
         static final String NAME =
@@ -743,6 +769,30 @@ class ConsoleTest {
             assertThat(count(durable, TaskState.PENDING)).isBetween(100, 1000);
         } finally {
             nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void aListSaysWhenARetryIsDueAndThatTheSlotsAreFull() throws Exception {
+        HaTasks durable =
+                nodes.start(Printing.class, "printing", "ha.cluster=printing").getBean(HaTasks.class);
+        try {
+            List<String> ids = Stream.of(true, false, false)
+                    .map(jams -> durable.prepare("print", jams).submit().id())
+                    .toList();
+            open("printing", "tasks");
+
+            browser.awaitText("#slots", "The slots are full", "Due tasks of print");
+            browser.awaitText("[data-key='" + ids.get(2) + "']", "waits for a slot");
+            assertThat(browser.text("[data-key='" + ids.get(0) + "'] [data-label=State]"))
+                    .containsPattern("retry due .*\\d:\\d\\d")
+                    .doesNotContain("slot");
+            judge("full-slots");
+            browser.goTo("#/tasks/task?id=" + ids.get(2));
+            browser.awaitText("#details", "the slots are full");
+        } finally {
+            nodes.bean("printing", Printer.class).finish();
+            nodes.stop("printing");
         }
     }
 

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the start of the {@link org.hatask.TaskKey} argument
  * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
  * @param unreadable whether the task waits for a node that can read its values
+ * @param waitsForSlot whether the task is due, and the slots for its name are full
  * @param snoozeReason why the task waits, if its method has asked for the wait
  * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
@@ -35,6 +36,7 @@ public record DurableTaskInfo(
         int priority,
         boolean haltsKey,
         boolean unreadable,
+        boolean waitsForSlot,
         Instant dueAt,
         @Nullable Instant expiresAt,
         @Nullable Instant endedAt,
@@ -72,6 +74,7 @@ public record DurableTaskInfo(
                 task.flow().priority(),
                 reads.haltsKey(task),
                 task.isUnreadable(),
+                reads.waitingForSlots().contains(reads.currentName(task.task())) && task.isDue(reads.now()),
                 task.view().dueAt(),
                 task.expiresAt(),
                 task.endedAt(),

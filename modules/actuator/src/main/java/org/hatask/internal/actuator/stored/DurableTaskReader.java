@@ -46,6 +46,7 @@ public record DurableTaskReader(
      * @param countCap a count of one name and state that has this value means "at least this many"
      * @param oldestDue how long the oldest due task without a limit has waited; null if no such task is due
      * @param pausedTasks the names of paused tasks
+     * @param waitingForSlots the names whose due tasks wait because the slots are full
      * @param unrunnable waiting tasks that no member of the cluster can execute
      * @param failures the unresolved failures, by task name
      * @param unreadable the number of corrupt records that were quarantined, which means marked so that they block
@@ -64,6 +65,7 @@ public record DurableTaskReader(
             int countCap,
             @Nullable Duration oldestDue,
             Set<String> pausedTasks,
+            Set<String> waitingForSlots,
             List<UnrunnableTasks> unrunnable,
             List<TaskFailures> failures,
             long unreadable,
@@ -108,6 +110,7 @@ public record DurableTaskReader(
                     TaskCounts.CAP,
                     taskCounts.oldestDue(name -> !manager.limits().isLimited(name)),
                     reads.paused(),
+                    reads.waitingForSlots(),
                     reads.unrunnable(),
                     reads.failures(),
                     taskCounts.unreadable(),

@@ -132,6 +132,7 @@ function details({ task, user, nodeDeaths, cancelRequested, hasCheckpoint, batch
     Submitted: `${moment(task.submittedAt, now)} by ${task.submittedBy}`,
     User: user,
     Due: task.unreadable ? 'when a node can read it' : !task.endedAt && moment(task.dueAt, now),
+    'Waits for': task.waitsForSlot && 'a slot: the slots are full',
     Snoozed: task.snoozeReason,
     Expires: task.expiresAt && moment(task.expiresAt, now),
     Finished: task.endedAt && moment(task.endedAt, now),
@@ -157,13 +158,22 @@ export function taskTable(tasks, now, withNames = true) {
         task.key !== undefined && h('small', { class: 'id' }, `key ${task.key}`),
         task.priority !== 0 && h('small', null, `priority ${task.priority}`)),
       cell('State', stateBadge(task.state), task.haltsKey && h('small', { class: 'failed' }, 'halts its key'),
-        task.snoozeReason !== undefined && h('small', null, `snoozed until ${moment(task.dueAt, now)}`),
+        isWaiting(task) && h('small', null, waitText(task, now)),
         task.state === 'FAILED' && !task.failedAt && h('small', null, 'dismissed')),
       cell('Submitted', moment(task.submittedAt, now), h('small', null, `by ${task.submittedBy}`)),
       cell('Node', task.node ?? unknown()),
       figure('Attempts', attemptCount(task)),
       longCell('Message', task.error ? failed(task.error) : task.snoozeReason ?? task.progress ?? unknown()),
       actionCell(taskCommands(task, now)))));
+}
+
+function isWaiting({ state, unreadable }) {
+  return ['PENDING', 'RETRY_WAIT'].includes(state) && !unreadable;
+}
+
+function waitText({ state, dueAt, snoozeReason, waitsForSlot }, now) {
+  const prefix = snoozeReason !== undefined ? 'snoozed until' : state === 'RETRY_WAIT' ? 'retry due' : 'due';
+  return `${prefix} ${moment(dueAt, now)}${waitsForSlot ? ', waits for a slot' : ''}`;
 }
 
 /** Returns the call if the endpoint shows the arguments, and otherwise the name or the id. */
@@ -188,7 +198,7 @@ function deleteCommand({ task: { id, task, endedAt, haltsKey } }) {
 
 function taskCommands({ id, task, state, haltsKey, failedAt, unreadable, dueAt }, now, hasCheckpoint = false) {
   const allowsRetry = ['FAILED', 'PARKED'].includes(state) || unreadable;
-  const isDueLater = ['PENDING', 'RETRY_WAIT'].includes(state) && !unreadable && Date.parse(dueAt) > now;
+  const isDueLater = isWaiting({ state, unreadable }) && Date.parse(dueAt) > now;
   const forTask = (verb, effect, label) => command({ verb, label, subject: task, effect, detail: `Task ${id}`, path: '/durable', body: () => ({ id }) });
   return [
     isDueLater && forTask('Run', 'The task stops waiting for its time and becomes due now. Its attempts, its limit and the order of its key still apply.', 'Run now'),

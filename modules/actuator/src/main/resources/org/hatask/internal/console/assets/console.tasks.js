@@ -50,6 +50,7 @@ export const tasksView = {
     // A name that was never stored belongs to direct calls or a schedule.
     const hasList = durable && (!params.task || params.task in durable.byTask || durable.tasks.length > 0 || params.state);
     const sections = [
+      durable && fullSlots(durable, params.task),
       durable && failedSchedules(durable, data.failedSchedules?.schedules, params.task),
       isIndex && durable && names(durable, stored, activity),
       errors?.groups?.length > 0 && errorGroups(errors, params, now),
@@ -127,6 +128,14 @@ function storeNote(durable) {
     durable.unreadable > 0 && `${plural(durable.unreadable, 'record', 'records')} could not be read`,
     durable.superseded > 0 && `${plural(durable.superseded, 'result', 'results')} came too late and were dropped`,
   ].filter(Boolean).join(' · ');
+}
+
+function fullSlots({ waitingForSlots }, name) {
+  const waiting = waitingForSlots.filter(task => !name || task === name);
+  const tools = link(url('tasks', { state: RUNNING }), 'Show the running tasks');
+  return waiting.length > 0 && section({ id: 'slots', title: 'The slots are full', tools },
+    h('p', null, `Due tasks of ${waiting.join(', ')} wait for a slot. To run more at a time, raise the slots of the task or ha.durable.slots, or add nodes.`),
+    h('small', null, 'This node counts only its own slots exactly. Another node counts as full while it runs any stored task.'));
 }
 
 // ---- Errors

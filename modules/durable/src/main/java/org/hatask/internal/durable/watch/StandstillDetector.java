@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.cluster.ClusterView;
@@ -45,6 +46,9 @@ public final class StandstillDetector implements LimitCheck {
     /** A task that has waited for another node is reported no sooner than this after the end of that wait. */
     private static final Duration TIME_TO_CLAIM = Duration.ofSeconds(5);
 
+    /** A task may wait this long for a node that has a free slot. */
+    private static final Duration USUAL_WAIT = Duration.ofSeconds(2);
+
     private final TaskStore store;
     private final TaskRegistry registry;
     private final Supplier<ClusterView> view;
@@ -63,7 +67,7 @@ public final class StandstillDetector implements LimitCheck {
     private volatile Standstill standstill = Standstill.NONE;
 
     /** The reasons that a check has found, the time of that check, and since when all checks have tracked the progress. */
-    private record Observation(WaitReasons reasons, Instant at, Instant since) {}
+    private record Observation(WaitReasons reasons, Set<String> waitingForSlots, Instant at, Instant since) {}
 
     /** The first task of a name, and since when the checks have found no reason for its wait. */
     private record Wait(String taskId, int attemptsSoFar, Instant since) {}
@@ -89,6 +93,12 @@ public final class StandstillDetector implements LimitCheck {
     /** Returns the result of the last check. */
     public Standstill standstill() {
         return standstill;
+    }
+
+    /** Returns the current names of the due tasks that waited for a slot in the last check. */
+    public Set<String> waitingForSlots() {
+        Observation last = observation;
+        return last == null ? Set.of() : last.waitingForSlots();
     }
 
     /** Checks that all nodes use one database server, and then the names that have due tasks. */
@@ -139,8 +149,8 @@ public final class StandstillDetector implements LimitCheck {
         List<TaskRecord> running = store.list(new TaskQuery(null, Set.of(TaskState.RUNNING), null, TaskQuery.MAX));
         progress.refresh(store, running, now);
         WaitReasons reasons = new WaitReasons(registry, backlog, worker, running, now);
-        Observation last = observation;
-        observation = new Observation(reasons, now, last == null ? now : last.since());
+        Node self = view.get().self();
+        Set<String> waitingForSlots = new TreeSet<>();
         Map<String, Wait> stillWaiting = new HashMap<>();
         List<Standstill.StalledTasks> stalled = new ArrayList<>();
         for (TaskRecord first : firstTasks) {
@@ -148,8 +158,11 @@ public final class StandstillDetector implements LimitCheck {
             List<TaskLimit> taskLimits = ClusterLimits.applyingTo(task.names(), limits.effective());
             List<Node> nodes = nodesFor(task);
             boolean claimsFail = worker.claimFailure() != null;
-            if (!claimsFail
-                    && reasons.hasReason(first, taskLimits, nodes, view.get().self())) {
+            if (!claimsFail && reasons.hasReason(first, taskLimits, nodes, self)) {
+                if (first.dueAt().isBefore(now.minus(USUAL_WAIT))
+                        && reasons.waitsForSlot(first, taskLimits, nodes, self)) {
+                    waitingForSlots.add(task.name());
+                }
                 continue;
             }
             Instant since = waitingSince(first, claimsFail, now);
@@ -164,6 +177,8 @@ public final class StandstillDetector implements LimitCheck {
             }
         }
         waitsByName = stillWaiting;
+        Observation last = observation;
+        observation = new Observation(reasons, waitingForSlots, now, last == null ? now : last.since());
         standstill =
                 new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure(), writeFailure, List.of());
     }

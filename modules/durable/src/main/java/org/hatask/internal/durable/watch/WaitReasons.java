@@ -60,7 +60,7 @@ final class WaitReasons {
      * @param nodes the members that should claim the task
      */
     boolean hasReason(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
-        return (!nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self)))
+        return areFull(nodes, task, self)
                 || running.stream()
                         .anyMatch(other -> other.id().equals(task.flow().predecessor()))
                 || isHeldByLimit(task, limits);
@@ -69,6 +69,20 @@ final class WaitReasons {
     /** Returns whether running attempts use up a limit of the task, or the task may wait for an earlier task of its key. */
     boolean isHeldByLimit(TaskRecord task, List<TaskLimit> limits) {
         return limits.stream().anyMatch(limit -> isReached(limit, task) || mayWaitForEarlierTask(limit));
+    }
+
+    /**
+     * Returns whether full slots are the reason. A limit that short tasks fill often looks free, and other nodes may only look full. So a
+     * task with a limit needs the evidence of this node's own slots.
+     */
+    boolean waitsForSlot(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
+        return areFull(nodes, task, self)
+                && (limits.isEmpty() || nodes.stream().anyMatch(self::isSameProcessAs))
+                && !isHeldByLimit(task, limits);
+    }
+
+    private boolean areFull(List<Node> nodes, TaskRecord task, Node self) {
+        return !nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self));
     }
 
     private boolean isFull(Node node, TaskRecord task, Node self) {

@@ -96,6 +96,10 @@ public final class WorkWatch implements TaskFeature {
                 backlog.readOnlyRetry());
     }
 
+    public StandstillDetector standstills() {
+        return standstills;
+    }
+
     public BacklogMonitor backlog() {
         return backlog;
     }

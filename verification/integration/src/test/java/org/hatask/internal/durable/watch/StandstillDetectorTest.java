@@ -265,6 +265,35 @@ class StandstillDetectorTest {
     }
 
     @Test
+    void tasksWaitForSlotsOnlyWhileAllNodesAreFullAndNothingElseHoldsThem() {
+        submit("mail", "x", "a");
+        submit("single", "running", "limited");
+        submit("book", "ordered");
+        submit("slow", "paused");
+        paused = Set.of("bean.slow");
+        submit("export", "justDue", Duration.ofSeconds(19));
+        start("x", "n1");
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).as("beside an idle node").isEmpty();
+
+        start("running", "n2");
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).containsExactly("bean.book", "bean.mail");
+
+        worker = new WorkerStatus(Set.of("bean.mail"), Set.of(), null, null);
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).containsExactly("bean.book", "bean.export");
+
+        cluster.setMembers(List.of(n1.withTaskStore(false), n2), OperatorCommands.NONE);
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).as("with only other nodes").containsExactly("bean.export", "bean.mail");
+
+        Stream.of("a", "limited", "ordered", "justDue").forEach(this::run);
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).isEmpty();
+    }
+
+    @Test
     void anIdleNodeThatIsUnfitDoesNotCount() {
         Node unfit = n2.withMarks(new NodeMarks(false, "disk full", Map.of(), null, false));
         cluster.setMembers(List.of(n1, unfit), OperatorCommands.NONE);
