@@ -21,7 +21,21 @@ public final class Operator {
     public static JsonNode read(ApplicationContext at, String section) {
         Object found = at.getBean(HaEndpoint.class)
                 .section(
-                        new String[] {section}, null, null, null, null, null, null, null, null, null, null, null, null);
+                        new String[] {section},
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null,
+                        null);
         return JSON.valueToTree(found instanceof WebEndpointResponse<?> response ? response.getBody() : found);
     }
 

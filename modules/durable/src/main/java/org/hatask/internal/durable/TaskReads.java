@@ -1,7 +1,6 @@
 package org.hatask.internal.durable;
 
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,18 +80,13 @@ public final class TaskReads {
             return manager.store().list(query);
         }
         return namesOf(task).stream()
-                .flatMap(name -> manager
-                        .store()
-                        .list(new TaskQuery(name, query.states(), query.anyKey(), query.after(), query.atMost()))
-                        .stream())
-                .sorted(Comparator.comparing(TaskRecord::submittedAt)
-                        .thenComparing(TaskRecord::id)
-                        .reversed())
+                .flatMap(name -> manager.store().list(query.withTask(name)).stream())
+                .sorted(query.order())
                 .limit(query.atMost())
                 .toList();
     }
 
-    /** Finds up to {@code atMost} tasks, among the next {@value TaskPage#MAX_EXAMINED} that have the filter's name, states and key. */
+    /** Finds up to {@code atMost} tasks, among the next {@value TaskPage#MAX_EXAMINED} that the filter's query lists. */
     public TaskPage search(TaskFilter filter, TaskQuery.@Nullable Position after, int atMost) {
         return TaskPage.find(this::list, filter, after, atMost);
     }

@@ -63,7 +63,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, waiting, task, key
 -- H2 cannot read an index backwards.
 CREATE INDEX IF NOT EXISTS ha_task_newest ON ha_task (cluster, waiting, task, keyed, priority, due_at DESC);
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, waiting, expires_at);
-CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, unresolved, task, failed_at);
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, unresolved, task, failed_at, id);
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, dismissed, batch_id, task, ended_at);
 CREATE INDEX IF NOT EXISTS ha_task_in_lane ON ha_task (cluster, waiting, key_hash, task, priority, due_at, place);
 CREATE INDEX IF NOT EXISTS ha_task_order ON ha_task (cluster, dismissed, key_hash, task, place);

@@ -65,7 +65,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     INDEX ha_task_state (cluster, state, task, submitted_at, id),
     INDEX ha_task_ready (cluster, waiting, task, keyed, priority, due_at),
     INDEX ha_task_expires (cluster, expiring, expires_at),
-    INDEX ha_task_failed (cluster, unresolved, task, failed_at),
+    INDEX ha_task_failed (cluster, unresolved, task, failed_at, id),
     INDEX ha_task_ended (cluster, dismissed, batch_id, task, ended_at),
     INDEX ha_task_in_lane (cluster, in_lane, key_hash, task, priority, due_at, place),
     INDEX ha_task_order (cluster, dismissed, key_hash, task, place),

@@ -66,7 +66,7 @@ CREATE INDEX IF NOT EXISTS ha_task_ready ON ha_task (cluster, task, (key_hash IS
     WHERE state IN ('PENDING', 'RETRY_WAIT') AND due_at >= '-infinity';
 CREATE INDEX IF NOT EXISTS ha_task_expires ON ha_task (cluster, expires_at)
     WHERE state IN ('PENDING', 'RETRY_WAIT') AND expires_at IS NOT NULL;
-CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, task, failed_at)
+CREATE INDEX IF NOT EXISTS ha_task_failed ON ha_task (cluster, task, failed_at, id)
     WHERE failed_at IS NOT NULL AND state <> 'QUARANTINED';
 CREATE INDEX IF NOT EXISTS ha_task_ended ON ha_task (cluster, task, ended_at)
     WHERE state = 'FAILED' AND failed_at IS NULL AND batch_id IS NULL;

@@ -354,6 +354,13 @@ class ConsoleEndpointTest {
     }
 
     @Test
+    void aPeriodSelectsNoTasksForACommand() throws Exception {
+        assertThat(endpoint.post(
+                        "/durable", "{'action': 'delete', 'task': 'ship', 'failedFrom': '2026-01-01T00:00:00Z'}", 400))
+                .contains("'failedFrom'", "Nothing was changed");
+    }
+
+    @Test
     void aTextSelectsNoTasksForACommand() throws Exception {
         assertThat(endpoint.post("/durable", "{'action': 'delete', 'task': 'ship', 'search': 'acme'}", 400))
                 .contains("'search'", "Nothing was changed");
@@ -368,6 +375,10 @@ class ConsoleEndpointTest {
         "/durable?id=x&task=ship, id",
         "/errors?unresolved=yes, unresolved",
         "/errors?asOf=today, asOf",
+        "/durable?failedFrom=yesterday, failedFrom",
+        "/durable?failedBefore=1900-01-01T00:00:00Z, failedBefore",
+        "/durable?failedFrom=2026-01-02T00:00:00Z&failedBefore=2026-01-01T00:00:00Z, failedBefore",
+        "/matches?action=retry&task=ship&failedBefore=2026-01-01T00:00:00Z, failedBefore",
         "/matches?task=ship, action",
         "/matches?action=cancel, task",
         "/matches?action=cancel&task=ship&search=acme, search",

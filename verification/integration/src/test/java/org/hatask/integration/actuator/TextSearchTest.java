@@ -6,12 +6,16 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
+import org.hatask.TaskKey;
 import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TaskOperator;
@@ -23,7 +27,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Tests the arguments in lists, and the search for a text. Each test has its own task name. */
+/** Tests the arguments in lists, and the search for a text or a time. Each test has its own task name. */
 @TasksInH2
 @HaClusterTest(
         nodes = 1,
@@ -48,6 +52,11 @@ class TextSearchTest {
         @HaTask(name = "child", delivery = Delivery.DURABLE)
         public void child(String region) {
             throw new IllegalStateException("no");
+        }
+
+        @HaTask(name = "nightly", delivery = Delivery.DURABLE)
+        public void nightly(@TaskKey String shop) {
+            throw new IllegalStateException("closed");
         }
 
         @HaTask(name = "close", delivery = Delivery.DURABLE)
@@ -125,6 +134,34 @@ class TextSearchTest {
 
     private String submitOrder(long orderId, String note) {
         return tasks.prepare("order", orderId, note).submit().id();
+    }
+
+    @Test
+    void aPeriodListsTheUnresolvedFailuresByTheirTime() {
+        List<String> ids = Stream.of(6, 5, 4, 3, 2, 1).map(this::failAtHour).toList();
+        operator.dismiss(ids.get(2));
+        String from = "failedFrom=2020-03-01T03:00:00+01:00";
+        String before = "failedBefore=2020-03-01T06:00:00Z";
+
+        JsonNode page = operator.read("durable", from, before, "task=nightly", "limit=2");
+
+        assertThat(ids(page)).containsExactly(ids.get(1), ids.get(3));
+        assertThat(found(from, before, "after=" + page.get("next").asText())).containsExactly(ids.get(4));
+        assertThat(found(before, "key=shop-1")).containsExactly(ids.get(5));
+        assertThat(found(from, "search=shop-6")).containsExactly(ids.get(0));
+        assertThat(found(from, "state=PARKED")).isEmpty();
+        assertThat(operator.read("errors", from, before).at("/groups/0/count").asInt())
+                .isEqualTo(3);
+    }
+
+    private String failAtHour(int hour) {
+        String id = tasks.prepare("nightly", "shop-" + hour).submit().id();
+        await().until(() -> tasks.find(id).orElseThrow().state() == TaskState.FAILED);
+        jdbc.update(
+                "UPDATE ha_task SET failed_at = ? WHERE id = ?",
+                OffsetDateTime.of(2020, 3, 1, hour, 0, 0, 0, ZoneOffset.UTC),
+                id);
+        return id;
     }
 
     @Test

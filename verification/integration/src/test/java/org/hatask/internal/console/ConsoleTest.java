@@ -381,7 +381,7 @@ class ConsoleTest {
                 .commands()
                 .changeAll(
                         BulkChange.Action.DISMISS,
-                        new TaskFilter("desk.confirm", Set.of(TaskState.FAILED), null, null, false, null),
+                        new TaskFilter("desk.confirm", Set.of(TaskState.FAILED), null, null, false, null, null),
                         null);
         durable.prepare("desk.report", "2026-11-28").submit();
         callers = Executors.newScheduledThreadPool(3);
@@ -793,6 +793,31 @@ class ConsoleTest {
         } finally {
             nodes.bean("printing", Printer.class).finish();
             nodes.stop("printing");
+        }
+    }
+
+    @Test
+    void failuresAreFilteredByTheirTimeWithoutACommandForAllMatches() throws Exception {
+        HaTasks durable = startShop();
+        try {
+            sendMails(durable, 10);
+            open("shop");
+            browser.goTo("#/tasks?state=FAILED,PARKED");
+            browser.awaitText("#durable", "Retry all");
+
+            browser.evaluate("document.querySelector('[name=failedFrom]').value = '2020-03-01T22:00'");
+            browser.evaluate("document.querySelector('[name=failedBefore]').value = '2020-03-02T06:00'");
+            browser.click(".period button");
+            browser.awaitText("#durable", "No task matches.");
+            browser.reload();
+            browser.awaitTrue("document.querySelector('[name=failedBefore]')?.value === '2020-03-02T06:00'");
+
+            browser.click("[data-key^='chip-failed before']");
+            browser.awaitText("#durable", "failed from 1 Mar", "order 3 is full");
+            assertThat(browser.text("#durable .tools")).isEmpty();
+            judge("period");
+        } finally {
+            nodes.stop("shop");
         }
     }
 

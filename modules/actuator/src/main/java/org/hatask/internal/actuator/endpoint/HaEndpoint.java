@@ -111,14 +111,17 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String after,
             @org.springframework.lang.Nullable String limit,
             @org.springframework.lang.Nullable String search,
-            @org.springframework.lang.Nullable String children) {
+            @org.springframework.lang.Nullable String children,
+            @org.springframework.lang.Nullable String failedFrom,
+            @org.springframework.lang.Nullable String failedBefore) {
         if (path.length != 1) {
             return path.length == 2 ? detail(path[0], path[1], after, id) : null;
         }
         if (search != null && (path[0].equals("matches") || path[0].equals("errors"))) {
             return badRequest("'search' only lists tasks. Select the tasks by 'task', 'state', 'key' or 'error'.");
         }
-        FilterParameters filter = new FilterParameters(task, state, key, error, unresolved, asOf, after);
+        FilterParameters filter =
+                new FilterParameters(task, state, key, error, unresolved, asOf, failedFrom, failedBefore, after);
         return respond(() -> switch (path[0]) {
             case "durable" -> tasks.overview(filter, id, search, limit);
             case "errors" -> tasks.errors(filter);
@@ -275,7 +278,7 @@ public class HaEndpoint {
             @org.springframework.lang.Nullable String concurrency,
             @org.springframework.lang.Nullable String rate,
             @org.springframework.lang.Nullable String why) {
-        FilterParameters filter = new FilterParameters(task, state, key, error, unresolved, asOf, after);
+        FilterParameters filter = new FilterParameters(task, state, key, error, unresolved, asOf, null, null, after);
         Map<String, @Nullable String> parameters = new HashMap<>();
         parameters.put("id", id);
         parameters.put("task", task);

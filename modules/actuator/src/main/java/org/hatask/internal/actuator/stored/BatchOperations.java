@@ -121,7 +121,7 @@ public final class BatchOperations {
                 query -> reads.list(query).stream()
                         .takeWhile(task -> task.submittedAt().isAfter(start))
                         .toList(),
-                new TaskFilter(null, FilterParameters.FAILED, null, null, false, null),
+                new TaskFilter(null, FilterParameters.FAILED, null, null, false, null, null),
                 task -> task.batch() != null && task.batch().batchId().equals(batch.id()),
                 after == null ? endOf(batch) : after,
                 StoreRequests.DEFAULT_PAGE_SIZE);

@@ -12,10 +12,15 @@ import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.admin.BulkChange;
 import org.hatask.internal.durable.admin.TaskFilter;
+import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.jspecify.annotations.Nullable;
 
-/** The parameters of a request that selects durable tasks, as the client sent them. {@link TaskFilter} describes the components. */
+/**
+ * The parameters of a request that selects durable tasks, as the client sent them. {@link TaskFilter} describes the components.
+ *
+ * @param failedBefore the exclusive end of the period that starts at {@code failedFrom}. No command has such a period
+ */
 public record FilterParameters(
         @Nullable String task,
         @Nullable String state,
@@ -23,6 +28,8 @@ public record FilterParameters(
         @Nullable String error,
         @Nullable String unresolved,
         @Nullable String asOf,
+        @Nullable String failedFrom,
+        @Nullable String failedBefore,
         @Nullable String after) {
 
     static final Set<TaskState> FAILED = EnumSet.of(TaskState.FAILED, TaskState.PARKED);
@@ -42,11 +49,16 @@ public record FilterParameters(
     }
 
     boolean hasMoreThanTask() {
-        return Stream.of(state, key, error, unresolved, asOf, after).anyMatch(Objects::nonNull);
+        return Stream.of(state, key, error, unresolved, asOf, failedFrom, failedBefore, after)
+                .anyMatch(Objects::nonNull);
     }
 
+    /** Returns where the page starts. A list is descending, so its first page starts at the end of the period. */
     TaskQuery.@Nullable Position position() {
-        return StoreRequests.position(after);
+        TaskQuery.Position position = StoreRequests.position(after);
+        return position == null && failedBefore != null
+                ? new TaskQuery.Position(parseTime("failedBefore", failedBefore), "")
+                : position;
     }
 
     /** @param defaultStates the states to select if the request names none */
@@ -68,21 +80,36 @@ public record FilterParameters(
                 key,
                 error,
                 "true".equals(unresolved),
-                asOf == null ? defaultAsOf : parseAsOf(asOf));
+                asOf == null ? defaultAsOf : parseTime("asOf", asOf),
+                startOfPeriod());
     }
 
-    private static Instant parseAsOf(String text) {
+    /** Returns null if the request has no period. */
+    private @Nullable Instant startOfPeriod() {
+        if (failedFrom == null) {
+            return failedBefore == null ? null : Instant.EPOCH;
+        }
+        Instant start = parseTime("failedFrom", failedFrom);
+        if (failedBefore != null && parseTime("failedBefore", failedBefore).isBefore(start)) {
+            throw invalid("'failedBefore' must not be earlier than 'failedFrom'.");
+        }
+        return start;
+    }
+
+    private static Instant parseTime(String name, String text) {
         try {
-            return Instant.parse(text);
-        } catch (DateTimeException e) {
-            throw invalid(
-                    "'asOf' must be the value of 'asOf' from the previous response, such as 2026-03-01T02:00:00Z.");
+            return StoredTimes.normalize(Instant.parse(text));
+        } catch (DateTimeException | IllegalArgumentException e) {
+            throw invalid("'" + name + "' must be a time between 1970 and 9999, such as 2026-03-01T02:00:00Z.");
         }
     }
 
     /** Returns the filter of a command for many tasks. The count and the command use this method, so they select the same tasks. */
     TaskFilter toFilter(BulkChange.Action action, Instant now) {
         String verb = StoreRequests.verb(action.name());
+        if (startOfPeriod() != null) {
+            throw invalid("'failedFrom' and 'failedBefore' only list tasks, and select none for a command.");
+        }
         if (state != null && state.isBlank()) {
             throw invalid("'state' must not be empty. Name at least one state, or leave the parameter out.");
         }

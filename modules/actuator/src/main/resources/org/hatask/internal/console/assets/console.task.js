@@ -159,6 +159,7 @@ export function taskTable(tasks, now, withNames = true) {
         task.priority !== 0 && h('small', null, `priority ${task.priority}`)),
       cell('State', stateBadge(task.state), task.haltsKey && h('small', { class: 'failed' }, 'halts its key'),
         isWaiting(task) && h('small', null, waitText(task, now)),
+        task.failedAt && h('small', null, `failed ${moment(task.failedAt, now)}`),
         task.state === 'FAILED' && !task.failedAt && h('small', null, 'dismissed')),
       cell('Submitted', moment(task.submittedAt, now), h('small', null, `by ${task.submittedBy}`)),
       cell('Node', task.node ?? unknown()),

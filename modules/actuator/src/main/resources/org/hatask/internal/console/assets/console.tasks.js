@@ -1,5 +1,6 @@
 // The view Tasks: all names, or the tasks that a filter selects. The filter is in the parameters of the URL: task, state
-// (comma-separated, or all), key, error (the id or the type of a group), unresolved, and after (the page).
+// (comma-separated, or all), key, error (the id or the type of a group), unresolved, failedFrom and failedBefore (ISO-8601 times), and
+// after (the page).
 
 import { charts, loadActivity, smallChart } from './console.activity.js';
 import { read } from './console.actuator.js';
@@ -10,7 +11,7 @@ import { badge, cell, chips, empty, failed, figure, folded, link, longCell, page
 import { taskUrl, url } from './console.route.js';
 import { scheduleChips } from './console.schedules.js';
 import { taskTable } from './console.task.js';
-import { counted, duration, isoMillis, moment, number, plural } from './console.text.js';
+import { counted, duration, isoMillis, localMinute, moment, number, plural } from './console.text.js';
 
 const PAGE = 20;
 /** The node stops counting the unresolved failures of a name at this number. */
@@ -64,17 +65,21 @@ export const tasksView = {
   },
 };
 
-function isFiltered({ task, state, key, error, unresolved }) {
-  return Boolean(task || state || key || error || unresolved);
+function isFiltered({ task, state, key, error, unresolved, ...others }) {
+  return Boolean(task || state || key || error || unresolved) || hasPeriod(others);
+}
+
+function hasPeriod({ failedFrom, failedBefore }) {
+  return Boolean(failedFrom || failedBefore);
 }
 
 /** Converts the parameters of the URL into the filter of the endpoint. */
-function filterOf({ task, state, key, error, unresolved }) {
-  return { task, state: state === 'all' ? ALL : state?.toUpperCase() || OPEN_OR_FAILED, key, error, unresolved };
+function filterOf({ task, state, key, error, unresolved, failedFrom, failedBefore }) {
+  return { task, state: state === 'all' ? ALL : state?.toUpperCase() || OPEN_OR_FAILED, key, error, unresolved, failedFrom, failedBefore };
 }
 
-function hasOnlyFailures({ state }) {
-  return common(state, FAILED) === state;
+function hasOnlyFailures(filter) {
+  return common(filter.state, FAILED) === filter.state || hasPeriod(filter);
 }
 
 /** Returns the states that are in both comma-separated lists. */
@@ -173,13 +178,15 @@ function list(durable, errors, params, now) {
   const choices = [['Open or failed', OPEN_OR_FAILED], ...Object.entries(COLUMNS), ['All', ALL]].map(([text, state]) => ({
     text, current: state === current, href: url('tasks', { task: name, key, state: state === ALL ? 'all' : state }),
     // The store counts only by name and state.
-    count: !key && !params.error && !params.unresolved && countOf(durable, state, name),
+    count: !key && !params.error && !params.unresolved && !hasPeriod(params) && countOf(durable, state, name),
   }));
-  const conditions = conditionsOf(params, errors);
+  const conditions = conditionsOf(params, errors, now);
   const hasTasks = durable.tasks.length > 0 || Boolean(durable.next);
-  const tools = h('div', { class: 'tools' }, hasTasks && isFiltered(params) && bulkCommands(params, conditions));
-  return section({ id: 'durable', title: isFiltered(params) ? 'Matching tasks' : 'Open or failed tasks', note: 'The newest first', tools },
+  const tools = h('div', { class: 'tools' }, hasTasks && isFiltered(params) && !hasPeriod(params) && bulkCommands(params, conditions));
+  const note = hasPeriod(params) ? 'Only unresolved failures, the latest first' : 'The newest first';
+  return section({ id: 'durable', title: isFiltered(params) ? 'Matching tasks' : 'Open or failed tasks', note, tools },
     chips('Filter by state', choices),
+    hasOnlyFailures(filterOf(params)) && periodForm(params),
     conditions.length > 0 && chips('Remove a condition', conditions.map(([param, text]) =>
       ({ text: `${text} ×`, current: true, href: url('tasks', { ...params, [param]: null, after: null }) }))),
     durable.tasks.length > 0 ? taskTable(durable.tasks, now, !name)
@@ -187,13 +194,30 @@ function list(durable, errors, params, now) {
     pages(after, durable.next, position => url('tasks', { ...params, after: position })));
 }
 
+/** Renders the fields for the time of the failures. They have the browser's time zone, and the URL has UTC. */
+function periodForm(params) {
+  const field = (label, name) => h('label', null, label, ' ',
+    h('input', { type: 'datetime-local', name, min: '1970-01-02T00:00', max: '9999-01-01T00:00', value: params[name] && localMinute(params[name]) }));
+  const onsubmit = event => {
+    event.preventDefault();
+    const times = [...new FormData(event.target).values()].map(time => time && new Date(time).toISOString());
+    const [failedFrom, failedBefore] = times.every(Boolean) ? times.sort() : times;
+    location.hash = url('tasks', { ...params, failedFrom, failedBefore, after: null });
+  };
+  // The key keeps typed times during a refresh, and replaces them when the URL has another period.
+  return h('form', { class: 'chips period', 'data-key': `period ${params.failedFrom} ${params.failedBefore}`, onsubmit },
+    field('Failed from', 'failedFrom'), field('Failed before', 'failedBefore'), h('button', { type: 'submit' }, 'Filter'));
+}
+
 /** Returns the parameter and the description of each condition besides name and state. */
-function conditionsOf({ key, error, unresolved }, errors) {
+function conditionsOf({ key, error, unresolved, failedFrom, failedBefore }, errors, now) {
   const group = errors?.groups?.find(({ id }) => id === error);
   return [
     key && ['key', `key: ${key}`],
     error && ['error', `error: ${group ? group.pattern || group.type : error}`],
     unresolved && ['unresolved', 'not dismissed'],
+    failedFrom && ['failedFrom', `failed from ${moment(failedFrom, now)}`],
+    failedBefore && ['failedBefore', `failed before ${moment(failedBefore, now)}`],
   ].filter(Boolean);
 }
 

@@ -38,6 +38,12 @@ export function moment(time, now) {
   return (date.toDateString() === new Date(now).toDateString() ? TIME : DAY).format(date);
 }
 
+/** Formats a timestamp as the value of a datetime-local field. */
+export function localMinute(time) {
+  const date = new Date(time);
+  return new Date(date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+}
+
 /** Formats the time between two timestamps. */
 export function since(start, end) {
   return duration(new Date(end) - new Date(start));

@@ -11,7 +11,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects tasks for an operator. A null component selects all tasks. The store finds the name, the states and the key in an index, and
+ * Selects tasks for an operator. A null component selects all tasks. The store finds some components {@linkplain #query in an index}, and
  * {@link #test} checks the other components.
  *
  * @param states empty for all states
@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param error the id or the type of an {@link ErrorGroup}
  * @param unresolved whether to select only the tasks with an unresolved failure
  * @param asOf selects only the tasks that were already in one of the states at this time
+ * @param failedFrom see {@link TaskQuery#failedFrom}
  */
 public record TaskFilter(
         @Nullable String task,
@@ -26,12 +27,21 @@ public record TaskFilter(
         @Nullable String anyKey,
         @Nullable String error,
         boolean unresolved,
-        @Nullable Instant asOf)
+        @Nullable Instant asOf,
+        @Nullable Instant failedFrom)
         implements Predicate<TaskRecord> {
+
+    /** Returns the query for one page of the tasks to test. */
+    TaskQuery query(TaskQuery.@Nullable Position after, int atMost) {
+        return failedFrom == null
+                ? new TaskQuery(task, states, anyKey, after, atMost)
+                : new TaskQuery(task, Set.of(), null, failedFrom, after, atMost);
+    }
 
     @Override
     public boolean test(TaskRecord candidate) {
         return includes(candidate.state())
+                && (anyKey == null || candidate.hasKey(anyKey))
                 && (!unresolved || candidate.failedAt() != null)
                 && (asOf == null
                         || stateAt(candidate, asOf).filter(this::includes).isPresent())

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of one bounded search for tasks.
  *
- * @param tasks the matching tasks, the last submitted first; {@linkplain TaskRecord#summary summaries}, unless an {@link Examiner} has loaded them
+ * @param tasks the matching tasks, the newest first; {@linkplain TaskRecord#summary summaries}, unless an {@link Examiner} has loaded them
  * @param next where the next search continues; null if no further task matches. A page that is short or empty may have a next one
  */
 public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next) {
@@ -42,7 +42,7 @@ public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next
         return find(list, filter, filter::test, after, atMost);
     }
 
-    /** Lists the tasks that have the filter's name, states and key, and returns one page of those that the examiner accepts. */
+    /** Lists the tasks of the filter's query, and returns one page of those that the examiner accepts. */
     public static TaskPage find(
             Function<TaskQuery, List<TaskRecord>> list,
             TaskFilter filter,
@@ -54,14 +54,16 @@ public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next
         int examined = 0;
         while (found.size() < atMost && examined < MAX_EXAMINED) {
             int size = Math.min(READ_SIZE, examined == 0 ? atMost : MAX_EXAMINED - examined);
-            List<TaskRecord> listed =
-                    list.apply(new TaskQuery(filter.task(), filter.states(), filter.anyKey(), position, size));
+            TaskQuery query = filter.query(position, size);
+            List<TaskRecord> listed = list.apply(query);
             List<TaskRecord> loaded = examiner.load(listed);
-            for (TaskRecord task : loaded) {
+            for (int i = 0; i < loaded.size(); i++) {
                 if (found.size() == atMost) {
                     return new TaskPage(found, position);
                 }
-                position = TaskQuery.Position.of(task);
+                TaskRecord task = loaded.get(i);
+                // The loaded record may have another failure than the listed one.
+                position = new TaskQuery.Position(query.timeOf(listed.get(i)), task.id());
                 if (examiner.matches(task)) {
                     found.add(task);
                 }

@@ -1,18 +1,21 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.Set;
 import org.hatask.DurableTask;
 import org.hatask.TaskState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects one page of tasks. The order is by submission time and then by id, both descending.
+ * Selects one page of tasks. The order is by {@linkplain #timeOf time} and then by id, both descending.
  *
  * @param task the task name, or null for all names
  * @param states the states, or empty for all states
  * @param anyKey a {@linkplain TaskFlow#key task key} or an idempotency key, of at most {@value #MAX_KEY} characters; null for all tasks. If
  *     several tasks have had one idempotency key, the store finds only the task that owns it
+ * @param failedFrom selects the {@linkplain TaskRecord#failedAt unresolved failures} from this time on; null for all tasks. No index
+ *     combines it with states or a key
  * @param after the position of the last task on the previous page, or null for the first page
  * @param atMost the page size, 1 to {@value #MAX}
  */
@@ -20,6 +23,7 @@ public record TaskQuery(
         @Nullable String task,
         Set<TaskState> states,
         @Nullable String anyKey,
+        @Nullable Instant failedFrom,
         @Nullable Position after,
         int atMost) {
 
@@ -45,39 +49,65 @@ public record TaskQuery(
         }
     }
 
+    /** Selects tasks regardless of their failures. */
+    public TaskQuery(
+            @Nullable String task,
+            Set<TaskState> states,
+            @Nullable String anyKey,
+            @Nullable Position after,
+            int atMost) {
+        this(task, states, anyKey, null, after, atMost);
+    }
+
     /** Selects tasks regardless of their task keys and idempotency keys. */
     public TaskQuery(@Nullable String task, Set<TaskState> states, @Nullable Position after, int atMost) {
         this(task, states, null, after, atMost);
     }
 
+    /** Returns the same query for another name. */
+    public TaskQuery withTask(String name) {
+        return new TaskQuery(name, states, anyKey, failedFrom, after, atMost);
+    }
+
+    /** Returns the time that orders a task: that of its failure in a list of failures, and otherwise that of its submission. */
+    public Instant timeOf(TaskRecord listed) {
+        return failedFrom != null && listed.failedAt() != null ? listed.failedAt() : listed.submittedAt();
+    }
+
+    /** Returns the order of the list. */
+    public Comparator<TaskRecord> order() {
+        return Comparator.comparing(this::timeOf).thenComparing(TaskRecord::id).reversed();
+    }
+
     /** Returns whether the task belongs in the list. */
     public boolean matches(TaskRecord candidate) {
-        return (anyKey == null || anyKey.equals(candidate.flow().key()) || anyKey.equals(candidate.idempotencyKey()))
+        return (anyKey == null || candidate.hasKey(anyKey))
+                && (failedFrom == null || candidate.hasFailedSince(failedFrom))
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
-                && (after == null || after.isBefore(candidate));
+                && (after == null || after.isBefore(timeOf(candidate), candidate.id()));
     }
 
     /**
      * Marks a position in a list. The position remains valid if its task is deleted.
      *
-     * @param submittedAt the submission time of the task, truncated to milliseconds
+     * @param time the {@linkplain TaskQuery#timeOf time} of the task, truncated to milliseconds
      * @param id the id of the task
      */
-    public record Position(Instant submittedAt, String id) {
+    public record Position(Instant time, String id) {
 
         private static final String SEPARATOR = "~";
 
         public Position {
-            submittedAt = StoredTimes.normalize(submittedAt);
+            time = StoredTimes.normalize(time);
         }
 
-        /** Returns the position of a record. */
+        /** Returns the position of a record in the order of submissions. */
         public static Position of(TaskRecord task) {
             return new Position(task.submittedAt(), task.id());
         }
 
-        /** Returns the position of a task. */
+        /** Returns the position of a task in the order of submissions. */
         public static Position of(DurableTask task) {
             return new Position(task.submittedAt(), task.id());
         }
@@ -105,15 +135,15 @@ public record TaskQuery(
         /**
          * Returns whether this position comes before the task in a list. Lists are descending, so such a task is older.
          */
-        boolean isBefore(TaskRecord other) {
-            int order = submittedAt.compareTo(other.submittedAt());
-            return order > 0 || (order == 0 && id.compareTo(other.id()) > 0);
+        boolean isBefore(Instant otherTime, String otherId) {
+            int order = time.compareTo(otherTime);
+            return order > 0 || (order == 0 && id.compareTo(otherId) > 0);
         }
 
         /** Returns the position in the form {@code <millis>~<id>}, for a URL. */
         @Override
         public String toString() {
-            return submittedAt.toEpochMilli() + SEPARATOR + id;
+            return time.toEpochMilli() + SEPARATOR + id;
         }
     }
 }

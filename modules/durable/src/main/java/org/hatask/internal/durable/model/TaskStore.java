@@ -207,7 +207,7 @@ public interface TaskStore extends AutoCloseable {
     /** Returns the ids of the first tasks in a group: those that are due, and then the oldest. */
     List<String> unreadable(UnreadableGroup group, int atMost);
 
-    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, the last submitted first. */
+    /** Returns one page of {@linkplain TaskRecord#summary summaries} that the query {@linkplain TaskQuery#matches matches}, in its order. */
     List<TaskRecord> list(TaskQuery query);
 
     /** Returns the store of the schedules, which uses the same connections. Does not block. */

@@ -210,7 +210,7 @@ public record BatchTable(
                 sql,
                 after == null
                         ? Map.of("atMost", atMost)
-                        : Map.of("atMost", atMost, "time", after.submittedAt(), "id", after.id()));
+                        : Map.of("atMost", atMost, "time", after.time(), "id", after.id()));
     }
 
     private List<Batch> select(String sql, Map<String, ?> parameters) {

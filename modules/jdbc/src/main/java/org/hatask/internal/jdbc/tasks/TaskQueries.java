@@ -69,9 +69,8 @@ record TaskQueries(
 
     private static final int MAX_CLUSTERS_LOGGED = 20;
 
-    private static final Comparator<IndexEntry> NEWEST_FIRST = Comparator.comparing(IndexEntry::submittedAt)
-            .thenComparing(IndexEntry::id)
-            .reversed();
+    private static final Comparator<IndexEntry> NEWEST_FIRST =
+            Comparator.comparing(IndexEntry::time).thenComparing(IndexEntry::id).reversed();
 
     private static final List<TaskState> ALL_STATES = List.of(TaskState.values());
 
@@ -164,6 +163,13 @@ record TaskQueries(
             WHERE cluster = {cluster} AND key_hash = :key AND task = :task AND {keyedState} = {state} %s
             ORDER BY {fixed cluster, key_hash, task, state} submitted_at DESC, id DESC
             """.formatted(beforePosition(d, "submitted_at"))));
+
+    private static final Sql PAGE_OF_FAILURES =
+            new Sql(d -> d.first(":atMost", """
+            SELECT failed_at, id FROM {tasks} {index task_failed}
+            WHERE cluster = {cluster} AND {unresolved} AND task = :task AND failed_at >= :failedFrom %s
+            ORDER BY {fixed cluster, unresolved, task} failed_at DESC, id DESC
+            """.formatted(beforePosition(d, "failed_at"))));
 
     private static final String SIZES = """
             SELECT id, %1$s FROM {tasks} {primaryKey} WHERE id IN (:ids)
@@ -355,7 +361,17 @@ record TaskQueries(
 
     /** Returns the names of the tasks in these states. */
     private List<String> names(Collection<TaskState> states) {
-        String nextName = firstName(inEach(states, NEXT_NAME.in(connections)));
+        return skipThroughNames(firstName(inEach(states, NEXT_NAME.in(connections))));
+    }
+
+    /** Returns the names of the tasks that the query may match. */
+    private List<String> names(TaskQuery query) {
+        return query.failedFrom() == null
+                ? names(states(query))
+                : skipThroughNames(firstName(NEXT_FAILED_NAME.in(connections)));
+    }
+
+    private List<String> skipThroughNames(String nextName) {
         if (!connections.dialect().usesLateralJoins()) {
             return skipFromLastNames(nextName);
         }
@@ -458,7 +474,7 @@ record TaskQueries(
     }
 
     List<TaskRecord> list(TaskQuery query) {
-        List<String> names = query.task() == null ? names(states(query)) : List.of(query.task());
+        List<String> names = query.task() == null ? names(query) : List.of(query.task());
         String anyKey = query.anyKey();
         List<TaskRecord> page = list(names, query);
         if (anyKey == null) {
@@ -470,7 +486,7 @@ record TaskQueries(
                 .toList();
         return Stream.concat(
                         page.stream(), quarantine.find(owners, false).stream().filter(query::matches))
-                .sorted(Comparator.comparing(IndexEntry::of, NEWEST_FIRST))
+                .sorted(query.order())
                 .limit(query.atMost())
                 .toList();
     }
@@ -478,20 +494,14 @@ record TaskQueries(
     /**
      * The position of a row in a list. Unlike a {@link Position}, an entry may have the invalid time of a corrupt row.
      */
-    private record IndexEntry(Instant submittedAt, String id) {
-
-        static IndexEntry of(TaskRecord task) {
-            return new IndexEntry(task.submittedAt(), task.id());
-        }
-    }
+    private record IndexEntry(Instant time, String id) {}
 
     /** Finds the positions of a page in the index, and then reads only the rows of that page. */
     private List<TaskRecord> list(List<String> names, TaskQuery query) {
         Position start = query.after();
         int atMost = query.atMost();
         List<TaskRecord> page = new ArrayList<>();
-        IndexEntry after =
-                start == null ? new IndexEntry(SqlTimes.MAX, "") : new IndexEntry(start.submittedAt(), start.id());
+        IndexEntry after = start == null ? new IndexEntry(SqlTimes.MAX, "") : new IndexEntry(start.time(), start.id());
         // The caller treats a short page as the last page.
         // So further tasks replace those that are corrupt or have changed meanwhile.
         for (int read = 0; page.size() < atMost && read - page.size() < MAX_SKIPPED; ) {
@@ -501,7 +511,7 @@ record TaskQueries(
             List<String> ids = positions.stream().map(IndexEntry::id).toList();
             quarantine.find(ids, false).stream()
                     .filter(query::matches)
-                    .sorted(Comparator.comparing(IndexEntry::of, NEWEST_FIRST))
+                    .sorted(query.order())
                     .forEach(page::add);
             if (positions.size() < size) {
                 break;
@@ -517,12 +527,18 @@ record TaskQueries(
 
     private List<IndexEntry> positions(List<String> names, TaskQuery query, IndexEntry after, int atMost) {
         String taskKey = query.anyKey();
-        String sql = "SELECT # AS slot, submitted_at, id FROM ("
-                + inEach(states(query), ofItem((taskKey == null ? PAGE : PAGE_OF_KEY).in(connections)))
-                + ") p ORDER BY submitted_at DESC, id DESC LIMIT :atMost";
+        Instant failedFrom = query.failedFrom();
+        String time = failedFrom == null ? "submitted_at" : "failed_at";
+        String pages = failedFrom == null
+                ? inEach(states(query), (taskKey == null ? PAGE : PAGE_OF_KEY).in(connections))
+                : PAGE_OF_FAILURES.in(connections);
+        String sql = "SELECT # AS slot, %1$s, id FROM (%2$s) p ORDER BY %1$s DESC, id DESC LIMIT :atMost"
+                .formatted(time, ofItem(pages));
         Map<String, Object> parameters =
-                new HashMap<>(Map.of("atMost", atMost, "time", after.submittedAt(), "id", after.id()));
-        if (taskKey != null) {
+                new HashMap<>(Map.of("atMost", atMost, "time", after.time(), "id", after.id()));
+        if (failedFrom != null) {
+            parameters.put("failedFrom", failedFrom);
+        } else if (taskKey != null) {
             connections.checkTables(); // Loads the secret of the hash.
             parameters.put("key", connections.encryptedColumns().keyHash(taskKey));
         }
@@ -530,7 +546,7 @@ record TaskQueries(
                         sql,
                         parameters,
                         names,
-                        (task, row) -> new IndexEntry(SqlTimes.require(row, "submitted_at"), row.getString("id")))
+                        (task, row) -> new IndexEntry(SqlTimes.require(row, time), row.getString("id")))
                 .stream()
                 .sorted(NEWEST_FIRST)
                 .limit(atMost)

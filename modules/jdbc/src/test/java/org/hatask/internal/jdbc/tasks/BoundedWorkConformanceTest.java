@@ -177,7 +177,14 @@ abstract class BoundedWorkConformanceTest {
                         keys,
                         "task_key",
                         "CASE WHEN n <= 3 THEN 'rare' ELSE 'common' END"));
-        insert("ha_task", "failed", BACKLOG, "FAILED", Map.of("task", "'other'", "ended_at", "0", "failed_at", "n"));
+        // The last third has failed at the same time.
+        String failedAt = "LEAST(n, " + BACKLOG * 2 / 3 + ")";
+        insert(
+                "ha_task",
+                "failed",
+                BACKLOG,
+                "FAILED",
+                Map.of("task", "'other'", "ended_at", "0", "failed_at", failedAt));
         // The rows of another cluster come first in every index.
         insert("ha_task", "foreign", BACKLOG, "PENDING", Map.of("cluster", "'bank'", "expires_at", "0"));
         insert("ha_task_history", "foreign", BACKLOG, "CANCELLED", Map.of("cluster", "'bank'", "ended_at", "0"));
@@ -447,6 +454,15 @@ abstract class BoundedWorkConformanceTest {
                 1500,
                 store -> assertThat(store.list(new TaskQuery(null, Set.of(), middle, 20)))
                         .hasSize(20));
+        measure("pages of failures", 600, store -> {
+            assertThat(store.list(new TaskQuery(null, Set.of(), null, Instant.EPOCH, null, 20)))
+                    .hasSize(20);
+            assertThat(store.list(new TaskQuery(null, Set.of(), null, Instant.EPOCH, middle, 20)))
+                    .hasSize(20);
+            assertThat(store.list(
+                            new TaskQuery(null, Set.of(), null, middle.time().minusMillis(2), middle, 20)))
+                    .hasSize(3);
+        });
         measure(
                 "page of a rare state",
                 200,

@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -1113,6 +1114,36 @@ public abstract class TaskStoreConformanceTest {
                 .containsEntry("zip", checksums.get("zip"))
                 .doesNotContainEntry("mail", checksums.get("mail"));
         assertThat(store.prune(store.now(), 10)).isEqualTo(2);
+    }
+
+    @Test
+    void unresolvedFailuresAreListedByTheirTimeAndThenByTheirId() {
+        Instant start = store.now().minusSeconds(60);
+        TaskRecord latest = failAt("mail", start.plusSeconds(2));
+        List<TaskRecord> together = Stream.of("mail", "bill", "mail")
+                .map(name -> failAt(name, start.plusSeconds(1)))
+                .sorted(Comparator.comparing(TaskRecord::id).reversed())
+                .toList();
+        TaskRecord first = failAt("zip", start);
+        failAt("mail", start.minusMillis(1));
+        change(dismissed(change(expired(submit(task("mail").build(store)), start))));
+        submit(task("mail").build(store));
+        TaskQuery.Position second =
+                new TaskQuery.Position(start.plusSeconds(1), together.get(0).id());
+        TaskQuery.Position end = new TaskQuery.Position(latest.failedAt(), "");
+
+        assertThat(store.list(new TaskQuery(null, Set.of(), null, start, null, 2)))
+                .containsExactly(latest, together.get(0));
+        assertThat(store.list(new TaskQuery(null, Set.of(), null, start, second, 9)))
+                .containsExactly(together.get(1), together.get(2), first);
+        assertThat(store.list(new TaskQuery("mail", Set.of(), null, start, end, 9)))
+                .hasSize(2)
+                .isSubsetOf(together);
+    }
+
+    /** Returns the summary of a new task that has failed at this time. */
+    private TaskRecord failAt(String name, Instant time) {
+        return change(expired(submit(task(name).build(store)), time)).summary();
     }
 
     @Test

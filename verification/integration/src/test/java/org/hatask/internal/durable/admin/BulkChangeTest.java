@@ -54,7 +54,7 @@ class BulkChangeTest {
     }
 
     private TaskFilter filter(TaskState... states) {
-        return new TaskFilter("mail", Set.of(states), null, null, false, counted);
+        return new TaskFilter("mail", Set.of(states), null, null, false, counted, null);
     }
 
     private BulkChange.Result runChunk(
