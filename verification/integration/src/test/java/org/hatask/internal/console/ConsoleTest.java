@@ -190,7 +190,7 @@ class ConsoleTest {
 
     @Configuration(proxyBeanMethods = false)
     @WithoutLogin
-    @Import(Orders.class)
+    @Import({Orders.class, Mail.class})
     static class Shipping {}
 
     @Component("books")
@@ -1132,6 +1132,35 @@ class ConsoleTest {
             browser.awaitText("#values", "\"items\": [\n    \"tea\"\n  ]");
             picture("order");
             judge("order");
+        } finally {
+            nodes.stop("shipping");
+        }
+    }
+
+    @Test
+    void aSearchKeepsTheNameOfItsPage() throws Exception {
+        HaTasks durable = startShipping();
+        try {
+            String id = durable.prepare("orders.fulfil", 14L, "Anna", List.of("tea"))
+                    .submit()
+                    .id();
+            durable.submitAll(IntStream.range(100, 2200)
+                    .mapToObj(
+                            order -> durable.prepare("mail.send", "Bert", order).startAfter(Duration.ofDays(1)))
+                    .toList());
+            open("shipping");
+            browser.goTo("#/tasks?task=orders.fulfil");
+            browser.awaitText("#durable", "FAILED");
+
+            search("order=14");
+            browser.awaitText("#by-text", id, "There are no older tasks");
+            browser.click("[data-key=chip-Waiting]");
+            browser.awaitText("#by-text", "Searched 0 tasks");
+            assertThat(browser.text("#title")).isEqualTo("Search for order=14 in orders.fulfil");
+            judge("search-in-name");
+
+            browser.click("#tools a");
+            browser.awaitText("#by-text", "Searched 2,000 tasks");
         } finally {
             nodes.stop("shipping");
         }

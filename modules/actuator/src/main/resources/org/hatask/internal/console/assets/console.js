@@ -147,7 +147,7 @@ if (exposed) {
   });
   $('search').addEventListener('submit', event => {
     event.preventDefault();
-    const wanted = url('tasks/search', { q: event.target.elements.q.value.trim() });
+    const wanted = url('tasks/search', { q: event.target.elements.q.value.trim(), task: requested.params.task });
     if (location.hash === wanted) {
       refreshStore();
     }

@@ -1,5 +1,6 @@
 // The view that shows which task or batch has the search text as its id or key, and which names, schedules, arguments and errors contain
 // the text. This view has no commands for all matches, because a text must not select the tasks of a command.
+// The parameter task restricts the search for keys, texts and schedules to one name.
 
 import { read, showsValues } from './console.actuator.js';
 import { h } from './console.dom.js';
@@ -20,14 +21,15 @@ const STATES = [['All', undefined], ['Waiting', WAITING], ['Failed', FAILED]];
 const PATH_SEGMENT = /^\w[\w-]{0,99}$/;
 
 export const searchView = {
-  title: ({ q = '' }) => `Search for ${q}`,
-  parent: () => ({ href: url('tasks'), text: 'Tasks' }),
+  title: ({ q = '', task }) => `Search for ${q}${task ? ` in ${task}` : ''}`,
+  parent: ({ task }) => ({ href: url('tasks', { task }), text: task || 'Tasks' }),
+  tools: ({ params: { q, task, state } }) => Boolean(task) && link(url('tasks/search', { q, state }), 'Search all names'),
   interval: showsValues ? INTERVAL : undefined,
-  load: async ({ q, state, after }) => !q ? {} : {
+  load: async ({ q, task, state, after }) => !q ? {} : {
     byId: await read('/durable', { id: q }),
-    byKey: q.length <= MAX_LENGTH && await read('/durable', { key: q, limit: PAGE }),
-    byText: q.length <= MAX_LENGTH && showsValues && await read('/durable', { search: q, state, after, limit: PAGE }),
-    scheduled: await read('/schedules', { search: q, limit: PAGE }),
+    byKey: q.length <= MAX_LENGTH && await read('/durable', { key: q, task, limit: PAGE }),
+    byText: q.length <= MAX_LENGTH && showsValues && await read('/durable', { search: q, task, state, after, limit: PAGE }),
+    scheduled: await read('/schedules', { search: q, task, limit: PAGE }),
     batch: PATH_SEGMENT.test(q) && await read(`/batches/${q}`),
   },
   render: ({ report, params, data, now }) => data && results(report, params, data, now),
@@ -42,10 +44,10 @@ function results(report, params, { byId, byKey, byText, scheduled, batch }, now)
     byId?.tasks.length > 0 && section({ id: 'by-id', title: 'Task with this id' }, taskTable(byId.tasks, now)),
     names.length > 0 && section({ id: 'by-name', title: 'Names' }, chips('Names', names.map(name => ({ text: name, href: url('tasks', { task: name }) })))),
     scheduled?.schedules.length > 0 && section(
-      { id: 'by-schedule', title: 'Schedules', tools: link(url('schedules', { q: text }), 'All matching schedules') },
+      { id: 'by-schedule', title: 'Schedules', tools: link(url('schedules', { q: text, task: params.task }), 'All matching schedules') },
       scheduleChips('Schedules', scheduled.schedules)),
     byKey?.tasks?.length > 0 && section(
-      { id: 'by-key', title: 'Tasks with this key', tools: link(url('tasks', { key: text, state: 'all' }), 'All tasks with this key') },
+      { id: 'by-key', title: 'Tasks with this key', tools: link(url('tasks', { key: text, task: params.task, state: 'all' }), 'All tasks with this key') },
       taskTable(byKey.tasks, now)),
     byText && textMatches(byText, params, now),
   ].filter(Boolean);
@@ -53,16 +55,16 @@ function results(report, params, { byId, byKey, byText, scheduled, batch }, now)
     !showsValues && ' To search the arguments and errors of tasks, set ha.console.show-values=true.');
 }
 
-function textMatches({ tasks, searched, next }, { q, state, after }, now) {
+function textMatches({ tasks, searched, next }, { q, task, state, after }, now) {
   const extent = `Searched ${plural(searched.tasks, 'task', 'tasks')}${after ? ' after the previous page' : ''}`
     + (searched.oldest ? `, back to ${moment(searched.oldest, now)}.` : '.')
     + (next ? ' Older tasks were not searched.' : ' There are no older tasks.')
     + (searched.skipped > 0 ? ` The arguments of ${plural(searched.skipped, 'task', 'tasks')} were too large or unreadable.` : '');
   const title = searched.field ? `Tasks with exactly this value in ${searched.field}` : 'Tasks with this text in their arguments or errors';
   return section({ id: 'by-text', title, note: extent },
-    chips('Filter by state', STATES.map(([text, states]) => ({ text, href: url('tasks/search', { q, state: states }), current: states === state }))),
+    chips('Filter by state', STATES.map(([text, states]) => ({ text, href: url('tasks/search', { q, task, state: states }), current: states === state }))),
     tasks.length > 0 ? taskTable(tasks, now) : empty('None of these tasks matches.'),
     h('small', null, searched.field ? 'To find the whole text in arguments and errors, put it in double quotes.'
       : 'To find the exact value of a parameter or field, enter its name too: orderId=14'),
-    pages(after, next, position => url('tasks/search', { q, state, after: position }), ['Newest', 'Search older tasks']));
+    pages(after, next, position => url('tasks/search', { q, task, state, after: position }), ['Newest', 'Search older tasks']));
 }
