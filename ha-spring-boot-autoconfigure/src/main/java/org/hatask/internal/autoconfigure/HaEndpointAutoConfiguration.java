@@ -13,6 +13,7 @@ import org.hatask.internal.actuator.endpoint.JerseyResponses;
 import org.hatask.internal.actuator.endpoint.RecentEvents;
 import org.hatask.internal.actuator.status.ConcernEvents;
 import org.hatask.internal.actuator.status.OutageLog;
+import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.jdbc.transaction.TransactionalTasks;
@@ -54,11 +55,13 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     @ConditionalOnAvailableEndpoint
-    HaEndpoint haEndpoint(HaReporter reporter, ClusterParts parts, TaskManager durable, HaProperties properties) {
+    HaEndpoint haEndpoint(
+            HaReporter reporter, ClusterParts parts, TaskManager durable, DurableTasks tasks, HaProperties properties) {
         return new HaEndpoint(
                 reporter,
                 parts,
                 durable,
+                tasks,
                 properties.taskStore().encrypt(),
                 properties.console().showValues());
     }

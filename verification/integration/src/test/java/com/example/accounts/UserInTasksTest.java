@@ -359,6 +359,23 @@ class UserInTasksTest {
     }
 
     @Test
+    void aTaskRunsAgainAsItsOriginalUserAndNotAsTheOperator() {
+        logIn("ann", "ROLE_ADMIN");
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        String id = tasks.prepare("stored", 1).submit().id();
+        tasks.result(id, String.class).join();
+        logIn("olga", "ROLE_OPERATOR");
+
+        String copy = TaskOperator.at(cluster.node("n2"))
+                .command("durable", "rerun", "id=" + id)
+                .at("/task/id")
+                .asText();
+
+        assertThat(copy).isNotEqualTo(id);
+        assertThat(tasks.result(copy, String.class).join()).isEqualTo("ann");
+    }
+
+    @Test
     void aDurableTaskIsValidatedAtSubmission() {
         logIn("ann", "ROLE_ADMIN");
 

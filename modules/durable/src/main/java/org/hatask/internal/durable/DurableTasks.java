@@ -228,6 +228,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         private TaskFlow flow;
         private boolean replaces;
 
+        /** The context of a copied task; null to capture the context of the caller. */
+        private @Nullable String context;
+
         PreparedSubmission(CheckedCall call) {
             this.task = call.task();
             this.arguments = call.arguments();
@@ -344,7 +347,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                             timeToLive,
                             task.retry().maxAttempts())
                     .edit(draft -> {
-                        draft.context = callerContext.apply(task.name());
+                        draft.context = context != null ? context : callerContext.apply(task.name());
                         draft.flow = flow;
                         draft.onFailure =
                                 OnFailure.describe(registry.get(), task, AttemptJournal.currentTaskSkipsDefault());
@@ -635,6 +638,49 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public boolean retry(String taskId) {
         requireArgument(taskId, "id of the task");
         return commands.retry(taskId).isPresent();
+    }
+
+    /**
+     * Submits a copy of a succeeded or cancelled task for an operator, and returns the copy. The caller is not authorized like a submitter:
+     * the copy has the original user, who is authorized when the copy runs.
+     *
+     * @param original the whole record, which the store has verified
+     * @throws IllegalStateException with the reason if the task cannot run again
+     */
+    public TaskRecord runAgain(TaskRecord original) {
+        requireCopyable(original);
+        TaskDefinition task = registry.get()
+                .find(original.task())
+                .filter(TaskDefinition::isDurable)
+                .orElseThrow(() -> new IllegalStateException("This node has no durable task '" + original.task()
+                        + "'. Send the command to a node that has the task."));
+        try {
+            codec.readArguments(task, original.arguments().getBytes(StandardCharsets.UTF_8));
+        } catch (CodecException e) {
+            throw new IllegalStateException("The task is unreadable on this node. " + e.getMessage(), e);
+        }
+        PreparedSubmission copy = new PreparedSubmission(
+                new CheckedCall(task, original.arguments(), original.flow().key()));
+        copy.priority(original.flow().priority());
+        copy.context = original.context();
+        return submit(List.of(copy), stored -> {}, reason -> {}).get(0);
+    }
+
+    private static void requireCopyable(TaskRecord task) {
+        if (task.schedule() != null) {
+            throw new IllegalStateException("The task is a scheduled run. Run its schedule instead.");
+        }
+        if (task.failureOf() != null) {
+            throw new IllegalStateException("The task is a failure handler, which only a failure can start.");
+        }
+        if (task.batch() != null) {
+            throw new IllegalStateException(
+                    "The task is part of batch " + task.batch().batchId() + ", and cannot run outside that batch.");
+        }
+        if (task.state() != TaskState.SUCCEEDED && task.state() != TaskState.CANCELLED) {
+            throw new IllegalStateException(
+                    "The task is " + task.state() + ": only a SUCCEEDED or CANCELLED task can run again.");
+        }
     }
 
     @Override

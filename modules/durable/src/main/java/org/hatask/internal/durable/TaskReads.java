@@ -62,6 +62,11 @@ public final class TaskReads {
         return manager.store().find(List.of(taskId)).stream().findFirst();
     }
 
+    /** Returns whether the store has a row with this id, even if this node cannot read the row. */
+    public boolean isStored(String taskId) {
+        return !manager.store().sizes(List.of(taskId)).isEmpty();
+    }
+
     /** Returns the task of this name with this idempotency key. */
     public Optional<TaskRecord> find(String task, String idempotencyKey) {
         return namesOf(task).stream()

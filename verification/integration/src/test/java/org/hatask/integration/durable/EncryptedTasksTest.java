@@ -178,6 +178,24 @@ class EncryptedTasksTest {
     }
 
     @Test
+    void aTaskRunsAgainEncryptedUnlessAWriterHasChangedIt() {
+        TaskOperator operator =
+                new TaskOperator(nodes.start("n1", ENCRYPT, "management.endpoints.web.exposure.include=ha"));
+        HaTasks tasks = operator.node().getBean(HaTasks.class);
+        String intact = submitForTomorrow(tasks, "bank.pay");
+        String forged = submitForTomorrow(tasks, "bank.charge");
+        List.of(intact, forged).forEach(tasks::cancel);
+        jdbc.update("UPDATE ha_task_history SET task = 'bank.pay'");
+
+        assertThat(operator.tryCommand("durable", "rerun", "id=" + forged).status())
+                .isEqualTo(409);
+        operator.command("durable", "rerun", "id=" + intact);
+
+        await().untilAsserted(() -> assertThat(PAID).containsExactly(SECRET));
+        assertThat(tables()).doesNotContain(SECRET);
+    }
+
+    @Test
     void aWriterOfTheTableCannotReportSuccess() {
         HaTasks tasks = start(ENCRYPT);
         String awaited = submitForTomorrow(tasks, "bank.pay");

@@ -822,6 +822,28 @@ class ConsoleTest {
     }
 
     @Test
+    void aSucceededTaskRunsAgainAfterAWarningAndLinksToItsCopy() throws Exception {
+        String id = nodes.bean("n1", HaTasks.class)
+                .prepare("desk.confirm", "t-again")
+                .submit()
+                .id();
+        open("n3");
+        browser.goTo("#/tasks/task?id=" + id);
+
+        browser.click(button("Run again desk.confirm"));
+        browser.awaitText("#confirm-text", "runs as the original user", "repeats all effects");
+        picture("run-again");
+        browser.click("#confirm-yes");
+        browser.awaitText("#notice", "Show the copy");
+        judge("copy");
+        browser.click("#notice a");
+
+        browser.awaitText("#details", "by n3");
+        browser.awaitText("#tools", "SUCCEEDED");
+        assertThat(browser.text("#title")).isNotEqualTo(id);
+    }
+
+    @Test
     void aRefreshKeepsTheFocusTypedTextTheSelectionAndTheDialog() {
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         String first = durable.prepare("desk.confirm", "t-first").submit().id();

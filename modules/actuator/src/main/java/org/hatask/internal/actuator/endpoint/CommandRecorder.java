@@ -99,6 +99,9 @@ record CommandRecorder(CommandHandler history, ClusterState cluster, boolean hid
                             (long) chunk.changed(),
                             chunk.next());
         }
+        if (command.kind().equals("RERUN") && response instanceof DurableTaskCommands.TaskResponse copy) {
+            return command.withParameter("copy", copy.task().id()).withResult(CommandResult.DONE, 1L, null);
+        }
         if (response instanceof OperatorAction action) {
             return command.withResult(action.result(), null, null);
         }

@@ -21,6 +21,7 @@ import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.cluster.SectionCommand;
 import org.hatask.internal.context.UserContext;
+import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.node.ClusterParts;
@@ -63,14 +64,19 @@ public class HaEndpoint {
      * @param showsValues whether {@link TaskValues} are shown and searched
      */
     public HaEndpoint(
-            HaReporter reporter, ClusterParts cluster, TaskManager manager, boolean isEncrypted, boolean showsValues) {
+            HaReporter reporter,
+            ClusterParts cluster,
+            TaskManager manager,
+            DurableTasks durable,
+            boolean isEncrypted,
+            boolean showsValues) {
         this.reporter = reporter;
         this.commandHandler = cluster.commands();
         this.groups = cluster.groupCommands();
         this.recorder = new CommandRecorder(commandHandler, cluster.state(), isEncrypted);
         TaskCountsCache<TaskCounts> counts = new TaskCountsCache<>(manager.reads()::counts, System::nanoTime);
         this.tasks = new DurableTaskReader(manager, manager.reads(), counts, showsValues);
-        this.taskCommands = new DurableTaskCommands(manager);
+        this.taskCommands = new DurableTaskCommands(manager, durable);
         this.schedules = new ScheduleOperations(manager);
         this.batches = new BatchOperations(manager, showsValues);
         this.limits = new LimitOperations(manager, counts);
@@ -248,7 +254,8 @@ public class HaEndpoint {
      * @param action {@code run}, {@code cancel}, {@code retry} or {@code dismiss} for one task, a schedule or all matching tasks;
      *     {@code pause} or {@code resume} for a name or a schedule; {@code change} or {@code restore} for a
      *     schedule; {@code change} or {@code restore} for a limit; {@code cancel} or {@code retry} for a batch;
-     *     {@code restart} to retry one task without its checkpoint; {@code delete} for finished tasks or a finished batch
+     *     {@code restart} to retry one task without its checkpoint; {@code rerun} to submit a copy of one task;
+     *     {@code delete} for finished tasks or a finished batch
      * @param id the id of a durable task, a batch or a schedule. The schedule that {@code @Scheduled} declares has no id
      * @param task the task name
      * @param cron the new expression for {@code change}, evaluated in {@code zone}

@@ -13,6 +13,7 @@ import java.util.Set;
 import org.hatask.TaskState;
 import org.hatask.internal.actuator.stored.StoreRequests.Message;
 import org.hatask.internal.actuator.stored.StoreRequests.RequestException;
+import org.hatask.internal.durable.DurableTasks;
 import org.hatask.internal.durable.TaskCommands;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.TaskReads;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class DurableTaskCommands {
 
     private final TaskManager manager;
+    private final DurableTasks tasks;
     private final TaskReads reads;
     private final TaskCommands commands;
 
@@ -36,7 +38,7 @@ public final class DurableTaskCommands {
      */
     private final RequestQueue bulkCommands = new RequestQueue();
 
-    /** The response to a command for one task. */
+    /** The response to a command for one task. After {@code rerun}, the task is the copy. */
     public record TaskResponse(String message, DurableTaskInfo task) {}
 
     /**
@@ -54,8 +56,9 @@ public final class DurableTaskCommands {
             @Nullable Instant asOf,
             @Nullable String next) {}
 
-    public DurableTaskCommands(TaskManager manager) {
+    public DurableTaskCommands(TaskManager manager, DurableTasks tasks) {
         this.manager = manager;
+        this.tasks = tasks;
         this.reads = manager.reads();
         this.commands = manager.commands();
     }
@@ -69,10 +72,12 @@ public final class DurableTaskCommands {
             }
             return pauseOrResume(verb, filter.task());
         }
-        if (!List.of("run", "cancel", "retry", "restart", "dismiss", "delete").contains(verb)) {
-            throw invalid("'action' must be one of run, cancel, retry, restart, dismiss, delete, pause, resume.");
+        if (!List.of("run", "cancel", "retry", "restart", "rerun", "dismiss", "delete")
+                .contains(verb)) {
+            throw invalid(
+                    "'action' must be one of run, cancel, retry, restart, rerun, dismiss, delete, pause, resume.");
         }
-        if (id == null && !verb.equals("restart")) {
+        if (id == null && !verb.equals("restart") && !verb.equals("rerun")) {
             return changeAll(BulkChange.Action.valueOf(verb.toUpperCase(Locale.ROOT)), filter);
         }
         if (id == null || id.isBlank() || !filter.isEmpty()) {
@@ -80,6 +85,7 @@ public final class DurableTaskCommands {
         }
         return switch (verb) {
             case "run" -> runNow(id.strip());
+            case "rerun" -> runAgain(id.strip());
             case "dismiss" -> dismiss(id.strip());
             case "delete" -> delete(id.strip());
             default -> cancelOrRetry(verb, id.strip());
@@ -122,6 +128,17 @@ public final class DurableTaskCommands {
         });
     }
 
+    private TaskResponse runAgain(String id) {
+        TaskRecord original = reads.find(id).orElseThrow(() -> reads.isStored(id) ? unreadable() : notFound());
+        TaskRecord copy = orConflict(() -> tasks.runAgain(original));
+        return new TaskResponse("A copy is submitted as task " + copy.id() + ".", DurableTaskInfo.of(copy, reads));
+    }
+
+    private static RequestException unreadable() {
+        return new RequestException(
+                409, "The task is unreadable: its row is corrupt, or this node lacks its encryption key.");
+    }
+
     private TaskResponse runNow(String id) {
         requireReleased(id);
         TaskRecord changed =
@@ -158,12 +175,13 @@ public final class DurableTaskCommands {
         }
         boolean cancels = verb.equals("cancel");
         TaskRecord changed = orConflict(() -> cancels ? commands.cancel(id) : commands.retry(id))
-                .orElseThrow(() -> new RequestException(
-                        409,
-                        "The task is " + find(id).state() + ": "
-                                + (cancels
-                                        ? "a finished task cannot be cancelled, unless it has an unresolved failure."
-                                        : "only a FAILED, PARKED or unreadable task can be retried.")));
+                .orElseThrow(
+                        () -> new RequestException(
+                                409,
+                                "The task is " + find(id).state() + ": "
+                                        + (cancels
+                                                ? "a finished task cannot be cancelled, unless it has an unresolved failure."
+                                                : "only a FAILED, PARKED or unreadable task can be retried. To repeat a succeeded or cancelled task, use 'rerun'.")));
         return new TaskResponse(
                 changed.state() == TaskState.RUNNING
                         ? "The attempt on node " + changed.view().node() + " was asked to stop."
@@ -182,7 +200,11 @@ public final class DurableTaskCommands {
     }
 
     private TaskRecord find(String id) {
-        return reads.summary(id).orElseThrow(() -> new RequestException(404, "There is no task with this id."));
+        return reads.summary(id).orElseThrow(DurableTaskCommands::notFound);
+    }
+
+    private static RequestException notFound() {
+        return new RequestException(404, "There is no task with this id.");
     }
 
     private Message pauseOrResume(String verb, @Nullable String name) {

@@ -31,14 +31,16 @@ export function actionCell(...buttons) {
  * @param input the label of a text field in the dialog; omitted for no field
  * @param nodes the node ids to choose from in the dialog; omitted for no choice
  * @param body returns the fields of the request besides the action and the reason, given the `text` and the `node` of the dialog
+ * @param action the name of the command in the endpoint, if that is not the verb
+ * @param resultLink renders a link for the notice, given the successful response
  */
-export function command({ verb, label = verb, subject, effect, detail, input, nodes, path = '', body }) {
+export function command({ verb, label = verb, subject, effect, detail, input, nodes, path = '', body, action = verb.toLowerCase(), resultLink }) {
   return button(verb, label, `${label}${label === verb ? '' : ':'} ${subject}`, effect, async () => {
     const answer = await confirmed({ verb, subject, effect, detail, input, nodes });
     if (answer) {
       notify('', `${verb} ${subject}: in progress …`);
-      const { done, message } = await send(path, { action: verb.toLowerCase(), why: answer.why, ...body(answer) });
-      notify(done ? 'done' : 'refused', `${verb} ${subject}: ${message}`);
+      const response = await send(path, { action, why: answer.why, ...body(answer) });
+      notify(response.done ? 'done' : 'refused', [`${verb} ${subject}: ${response.message}`, response.done && resultLink && [' ', resultLink(response)]]);
     }
   });
 }

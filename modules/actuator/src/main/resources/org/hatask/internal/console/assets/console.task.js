@@ -25,7 +25,8 @@ export const taskView = {
     return detail && { ...detail, failedBatch: await loadFailedBatch(detail) };
   },
   tools: ({ data, now }) => data && [
-    stateBadge(data.task.state), data.failedBatch && badge('bad', 'CHILDREN FAILED'), taskCommands(data.task, now, data.hasCheckpoint), deleteCommand(data),
+    stateBadge(data.task.state), data.failedBatch && badge('bad', 'CHILDREN FAILED'), taskCommands(data.task, now, data.hasCheckpoint),
+    runAgainCommand(data), deleteCommand(data),
   ],
   render({ data, now }) {
     if (data === null) {
@@ -188,6 +189,15 @@ function titleOf({ id, task, arguments: values }, withName) {
 /** A snooze or a retry by an operator grants further attempts, so the count can exceed the maximum. */
 function attemptCount(task) {
   return task.attempts > task.maxAttempts || task.snoozeReason ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
+}
+
+function runAgainCommand({ task: { id, task, state }, user, batchId, scheduleId }) {
+  return ['SUCCEEDED', 'CANCELLED'].includes(state) && !batchId && scheduleId === undefined && command({
+    verb: 'Run again', action: 'rerun', subject: task, path: '/durable', body: () => ({ id }),
+    detail: `Task ${id}, submitted ${user ? `by the user ${user}` : 'without a user'}`,
+    effect: 'A copy with the same arguments, key and context is submitted. The copy runs as the original user, and repeats all effects, such as a mail or a payment.',
+    resultLink: response => link(taskUrl(response.task.id), 'Show the copy'),
+  });
 }
 
 function deleteCommand({ task: { id, task, endedAt, haltsKey } }) {

@@ -72,7 +72,7 @@ public interface TaskStore extends AutoCloseable {
     /** Like {@link #find(Collection)}, but returns {@linkplain TaskRecord#summary summaries}, which omit the large values of a task. */
     List<TaskRecord> summaries(Collection<String> ids);
 
-    /** Returns the number of bytes of the values that {@link #find(Collection)} would read, by id. Unknown ids are left out. */
+    /** Returns the number of bytes of the values that {@link #find(Collection)} would read, by id, also of unreadable records. Unknown ids are left out. */
     Map<String, Long> sizes(Collection<String> ids);
 
     /** Returns the task with this name and idempotency key. Both are compared exactly. */

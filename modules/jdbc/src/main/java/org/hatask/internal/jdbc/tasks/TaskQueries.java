@@ -172,8 +172,8 @@ record TaskQueries(
             """.formatted(beforePosition(d, "failed_at"))));
 
     private static final String SIZES = """
-            SELECT id, %1$s FROM {tasks} {primaryKey} WHERE id IN (:ids)
-            UNION ALL SELECT id, %1$s FROM {history} {primaryKey} WHERE id IN (:ids)
+            SELECT id, %1$s FROM {tasks} {primaryKey} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
+            UNION ALL SELECT id, %1$s FROM {history} {primaryKey} WHERE id IN (:ids) AND CONCAT(cluster, '') = {cluster}
             """.formatted(Column.ENCRYPTED.stream()
             .map(column -> "COALESCE(OCTET_LENGTH(" + column + "), 0)")
             .collect(Collectors.joining(" + ")));
