@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.core.io.ByteArrayResource;
 import org.springframework.dao.TransientDataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.init.ScriptUtils;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -72,7 +69,7 @@ abstract class FenceConformanceTest {
         jdbc.execute("DROP TABLE IF EXISTS entry");
         jdbc.execute("CREATE TABLE entry (number INT, epoch BIGINT)"
                 + (database() == Database.MYSQL ? " ENGINE = InnoDB" : ""));
-        runScript("ha_");
+        database().runScripts(dataSource, "ha_");
         transaction = new TransactionTemplate(new DataSourceTransactionManager(dataSource));
         fence = newNode();
     }
@@ -358,11 +355,11 @@ abstract class FenceConformanceTest {
                 .isThrownBy(() -> write(newNode(), 1))
                 .satisfies(e -> {
                     assertThat(e.problem()).containsIgnoringCase("ha_fence");
-                    assertThat(e.remedy()).contains("V1__ha_task.sql");
+                    assertThat(e.remedy()).contains(database().latestScript());
                 });
         assertThat(entries()).isEmpty();
         // Other test classes share the database.
-        runScript("ha_");
+        database().runScripts(dataSource, "ha_");
     }
 
     @Test
@@ -376,9 +373,9 @@ abstract class FenceConformanceTest {
                         .isThrownBy(other::afterPropertiesSet)
                         .satisfies(e -> {
                             assertThat(e.problem()).contains("other_schema is missing");
-                            assertThat(e.remedy()).contains("V1__ha_task.sql", "ha_ replaced by other_");
+                            assertThat(e.remedy()).contains(database().latestScript(), "ha_ replaced by other_");
                         });
-                runScript("other_");
+                database().runScripts(dataSource, "other_");
             }
             assertThatCode(other::afterPropertiesSet).doesNotThrowAnyException();
             write(other, 3);
@@ -535,18 +532,6 @@ abstract class FenceConformanceTest {
 
     private long storedEpoch() {
         return jdbc.queryForObject("SELECT epoch FROM ha_fence WHERE name = 'desk'", Long.class);
-    }
-
-    private void runScript(String prefix) {
-        try (Connection connection = dataSource.getConnection()) {
-            ScriptUtils.executeSqlScript(
-                    connection,
-                    new ByteArrayResource(new Schema(prefix, false)
-                            .script(database().dialect(), 1)
-                            .getBytes()));
-        } catch (SQLException e) {
-            throw new IllegalStateException(e);
-        }
     }
 
     /** Writes in a separate transaction while this thread's transaction is open. */

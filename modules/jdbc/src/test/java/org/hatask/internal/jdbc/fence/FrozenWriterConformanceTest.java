@@ -80,8 +80,7 @@ abstract class FrozenWriterConformanceTest {
         admin.execute("DROP TABLE IF EXISTS ha_fence");
         admin.execute("DROP TABLE IF EXISTS entry");
         admin.execute("CREATE TABLE entry (epoch BIGINT)");
-        List.of(new Schema("ha_", false).script(database().dialect(), 1).split(";"))
-                .forEach(admin::execute);
+        database().runScripts(admin.getDataSource(), "ha_");
         createGuest();
         former = new Node(new DriverManagerDataSource(url(), "guest", "guest"));
         survivor = new Node(pool());

@@ -47,9 +47,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
-import org.springframework.core.io.ByteArrayResource;
 import org.springframework.jdbc.core.JdbcTemplate;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
  * Counts the rows that the database reads for each operation of the store while large backlogs of every kind are stored. The system
@@ -535,11 +533,7 @@ abstract class BoundedWorkConformanceTest {
 
     private void createTables() {
         JdbcTaskStoreConformanceTest.TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
-        byte[] script = JdbcTaskStoreConformanceTest.settings()
-                .schema()
-                .script(database.dialect(), 1)
-                .getBytes(StandardCharsets.UTF_8);
-        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
+        database.runScripts(dataSource, "ha_");
         List.of(
                         "ha_task",
                         "ha_task_history",

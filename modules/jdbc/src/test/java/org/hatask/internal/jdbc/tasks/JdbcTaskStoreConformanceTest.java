@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -16,7 +15,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -68,7 +66,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.core.io.ByteArrayResource;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -77,7 +74,6 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -87,6 +83,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     private static final int MAX_PAYLOAD = 1024 * 1024;
     static final List<String> TABLES = settings().schema().tables(Database.H2.dialect());
+
+    private static final Set<Class<?>> STARTED_CLASSES = ConcurrentHashMap.newKeySet();
 
     private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
 
@@ -118,11 +116,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     /** Creates the missing tables and deletes all rows, which is faster than dropping the tables. */
     static void emptyTables(DataSource dataSource, Database database) {
-        byte[] script = settings().schema().script(database.dialect(), 1).getBytes(StandardCharsets.UTF_8);
-        new ResourceDatabasePopulator(new ByteArrayResource(script)).execute(dataSource);
+        database.runScripts(dataSource, "ha_");
         TABLES.stream()
                 .filter(table -> !table.equals("ha_schema"))
                 .forEach(table -> new JdbcTemplate(dataSource).execute("DELETE FROM " + table));
+    }
+
+    void recreateTables() {
+        new JdbcTemplate(dataSource()).execute("DROP TABLE IF EXISTS " + String.join(", ", TABLES));
+        database().runScripts(dataSource(), "ha_");
     }
 
     @Override
@@ -130,10 +132,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         pool = newPool(dataSource());
         jdbc = new JdbcTemplate(pool);
         transaction = new TransactionTemplate(new DataSourceTransactionManager(pool));
-        TABLES.forEach(table -> jdbc.execute("DROP TABLE IF EXISTS " + table));
-        jdbc.execute("DROP TABLE IF EXISTS application");
-        jdbc.execute("CREATE TABLE application (number INTEGER)");
-        run(settings().schema().script(database().dialect(), 1));
+        if (STARTED_CLASSES.add(getClass())) {
+            // Other classes share the database, and may have left their statistics and table options.
+            recreateTables();
+        }
+        emptyTables(pool, database());
+        jdbc.execute("CREATE TABLE IF NOT EXISTS application (number INTEGER)");
+        jdbc.execute("DELETE FROM application");
         newest = open(pool, settings());
         newest.afterPropertiesSet();
         return newest;
@@ -144,10 +149,6 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         JdbcTaskStore store = new JdbcTaskStore(dataSource, settings);
         opened.add(store);
         return store;
-    }
-
-    void run(String script) {
-        new ResourceDatabasePopulator(new ByteArrayResource(script.getBytes(StandardCharsets.UTF_8))).execute(pool);
     }
 
     @Override
@@ -547,7 +548,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
             try {
                 onLazy.execute(status -> store.submit(List.of(task("mail").build(store))));
             } finally {
-                run(settings().schema().script(database().dialect(), 1));
+                database().runScripts(pool, "ha_");
             }
         }
 
@@ -1328,12 +1329,13 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     @Test
+    @NewTables
     void aRemovedVersionIsReportedAndEndsNoLease() {
         newest.workers().register("w.1", "n1", "w", LEASE);
-        jdbc.update("UPDATE ha_schema SET version = 1000");
+        jdbc.update("UPDATE ha_schema SET version = version + 1000");
         assertThatExceptionOfType(SchemaException.class)
                 .isThrownBy(newest::checkVersion)
-                .withMessageContainingAll("[1000]", "Deploy the release");
+                .withMessageContainingAll("lists the versions", "1001", "Deploy the release");
         // After an error about a table, the store checks all tables again.
         jdbc.execute("ALTER TABLE ha_control RENAME COLUMN paused TO halted");
         assertThatExceptionOfType(SchemaException.class)
@@ -1346,11 +1348,12 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.workers().renew("w.1", LEASE, 0)).isEqualTo(RenewalResult.RENEWED);
 
         jdbc.execute("ALTER TABLE ha_control RENAME COLUMN halted TO paused");
-        jdbc.update("UPDATE ha_schema SET version = 1");
+        jdbc.update("UPDATE ha_schema SET version = version - 1000");
         newest.checkVersion();
     }
 
     @Test
+    @NewTables
     void onlyTheStartNeedsAListedVersion() {
         newest.checkVersion();
         TABLES.forEach(table -> jdbc.execute("DELETE FROM " + table));
@@ -1370,7 +1373,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         }
     }
 
-    /** Uses a loop, because a parameterized test would create all tables again for each table. */
+    /** Uses a loop, because a parameterized test would start a store again for each table. */
     @Test
     void aMissingTableIsNamedWithTheScriptThatMakesIt() {
         TABLES.forEach(this::assertAbsenceIsReported);
@@ -1378,7 +1381,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     private void assertAbsenceIsReported(String table) {
         jdbc.execute("DROP TABLE " + table);
-        String script = database().name().toLowerCase(Locale.ROOT) + "/V1__ha_task.sql";
+        String script = database().latestScript();
         if (database() != Database.H2) {
             try (JdbcTaskStore starting = new JdbcTaskStore(pool, settings())) {
                 assertThatExceptionOfType(SchemaException.class)
@@ -1393,7 +1396,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
                     .isThrownBy(() -> submit(task("mail").build(newest)))
                     .withMessageContaining(script);
         }
-        run(settings().schema().script(database().dialect(), 1));
+        database().runScripts(pool, "ha_");
     }
 
     @Test

@@ -196,6 +196,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    @NewTables
     void aClaimKeepsRowsOnTheirPagesSoThatTheirArgumentsAreNotLoggedAgain() {
         jdbc.execute("TRUNCATE ha_task");
         register("w.1");
@@ -241,6 +242,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    @NewTables
     void aKilledConnectionGivesAllSubmittersOfAGroupAnUnknownOutcome() {
         jdbc.execute("CREATE OR REPLACE FUNCTION die() RETURNS trigger LANGUAGE plpgsql AS"
                 + " 'BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(60); RETURN NULL; END'");
@@ -369,6 +371,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    @NewTables
     void aPlanForAnAlmostEmptyTableIsDroppedSoonAfterTheTableHasGrown() {
         jdbc.execute("ALTER TABLE ha_task SET (autovacuum_enabled = false)");
         List<String> ids = List.of(submit(task("mail").build(newest)).id());
@@ -419,6 +422,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    @NewTables
     void afterABurstClaimsAreNeitherPlannedAgainNorCompiled() {
         register("w.1");
         jdbc.execute("""
@@ -467,6 +471,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     }
 
     @Test
+    @NewTables
     void besideAnOldTransactionClaimsSkipDeadRowsButMissNoTask() throws Exception {
         register("w.1");
         int dead = Vacuum.MIN_DEAD_ROWS + 1000;
@@ -513,6 +518,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
 
     /** Also covers a table whose statistics are missing or outdated. */
     @Test
+    @NewTables
     void theFirstTasksAreFoundWithoutSortingAll() {
         newest.submit(IntStream.range(0, 3000)
                 .mapToObj(i -> task("mail").build(newest))
