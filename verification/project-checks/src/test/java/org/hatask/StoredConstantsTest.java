@@ -25,7 +25,7 @@ class StoredConstantsTest {
     private static final String ADVICE = """
             A stored or sent constant has changed, and a node of the previous release cannot read it.
             Never rename, remove or reorder a constant. Append a new one, and let this release only read it: the next release may write it.
-            Then update modules/stored-constants.txt. See docs/compatibility.md
+            Then update modules/stored-constants.txt. See docs/development/compatibility.md
             """;
 
     /** The types in {@code org.hatask.internal} that are stored or sent. The test also finds the enums in their fields, at any depth. */

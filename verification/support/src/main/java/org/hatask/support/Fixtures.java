@@ -34,7 +34,7 @@ public final class Fixtures {
                     .toList();
             if (found.isEmpty()) {
                 throw new AssertionError(
-                        "There is no fixture " + name + ". Record it as docs/maintenance.md describes.");
+                        "There is no fixture " + name + ". Record it as docs/development/maintenance.md describes.");
             }
             return found;
         }

@@ -1,6 +1,6 @@
 /**
  * Carries calls, responses and heartbeats between nodes over authenticated, encrypted TCP connections, which are called links.
- * {@link org.hatask.internal.link.LinkTransport} is the entry point, and {@code docs/wire-protocol.md} describes the protocol.
+ * {@link org.hatask.internal.link.LinkTransport} is the entry point, and {@code docs/development/wire-protocol.md} describes the protocol.
  */
 @NullMarked
 package org.hatask.internal.link;

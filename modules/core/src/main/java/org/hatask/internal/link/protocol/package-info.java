@@ -1,5 +1,5 @@
 /**
- * Encodes and decodes the messages of {@code docs/wire-protocol.md}. The <em>handshake</em> authenticates two nodes
+ * Encodes and decodes the messages of {@code docs/development/wire-protocol.md}. The <em>handshake</em> authenticates two nodes
  * with the cluster key. Each later message is a <em>frame</em>.
  */
 @NullMarked
