@@ -7,7 +7,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.lang.reflect.Method;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -94,14 +93,18 @@ class DocumentationTest {
     }
 
     @Test
-    void bothReadmesNameTheDrillAndTheTestsNearTheTop() {
-        for (String readme : List.of("README.md", "README.zh-CN.md")) {
-            assertThat(linesOf(ROOT.resolve(readme).toFile(), StandardCharsets.UTF_8).stream()
-                            .limit(20)
-                            .map(line -> line.replaceFirst(" +#.*", "")))
-                    .as("the first lines of " + readme)
-                    .contains("sample-app/cluster drill", "mvn verify");
-        }
+    void theReadmeNamesTheDrillAndTheTestsDirectlyAfterItsFirstExample() throws IOException {
+        assertThat(codeBlocks("README.md").get(1).lines().map(line -> line.replaceFirst(" +#.*", "")))
+                .containsExactly("bash", "sample-app/cluster drill", "mvn verify");
+    }
+
+    @Test
+    void everyPageWithAScheduledSampleNamesEnableScheduling() throws IOException {
+        assertThat(Documentation.samples("java"))
+                .filteredOn(sample -> sample.text().contains("@Scheduled"))
+                .isNotEmpty()
+                .allSatisfy(
+                        sample -> assertThat(Files.readString(sample.page())).contains("@EnableScheduling"));
     }
 
     private static List<String> codeBlocks(String page) throws IOException {

@@ -90,6 +90,7 @@ class JavaSamplesTest {
             "org.springframework.http.MediaType",
             "org.springframework.http.client.SimpleClientHttpRequestFactory",
             "org.springframework.jdbc.core.simple.JdbcClient",
+            "org.springframework.scheduling.annotation.EnableScheduling",
             "org.springframework.scheduling.annotation.Scheduled",
             "org.springframework.security.authentication.AccountStatusUserDetailsChecker",
             "org.springframework.security.authentication.ProviderManager",
