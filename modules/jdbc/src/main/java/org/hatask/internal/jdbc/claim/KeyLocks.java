@@ -123,8 +123,7 @@ final class KeyLocks {
         skipped.removeAll(heldRows);
         busyRows.addAll(skipped);
         // A missing row looks busy. The rows of a name are created together, so a claim that has enough checks only the
-        // names of which
-        // it got no row. LaneMaintenance finds a single missing row.
+        // names of which it got no row. LaneMaintenance finds a single missing row.
         skipped.removeIf(
                 row -> hasEnough && locked.stream().anyMatch(held -> held / ROWS_PER_NAME == row / ROWS_PER_NAME));
         if (!missing(skipped).isEmpty()) {

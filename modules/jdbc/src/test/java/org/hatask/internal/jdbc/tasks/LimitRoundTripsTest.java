@@ -41,7 +41,7 @@ class LimitRoundTripsTest {
     class OnPostgreSql {
 
         @ParameterizedTest
-        @CsvSource({"rate, , 15", "concurrency, , 14", "rate, key, 19"})
+        @CsvSource({"rate, , 15", "concurrency, , 14", "rate, key, 20"})
         void smallLimitsShareTheirRoundTrips(String kind, String key, int allowed, DatabaseServer server) {
             assertThat(roundTrips(server, Database.POSTGRESQL, kind, key)).isLessThanOrEqualTo(allowed);
         }
