@@ -82,7 +82,7 @@ final class QueuePosition {
     }
 
     private boolean canSkipQuery() {
-        Duration refreshInterval = store.settings().sessionTimeout().multipliedBy(REFRESH_AFTER_SESSION_TIMEOUTS);
+        Duration refreshInterval = store.sessionTimeout().multipliedBy(REFRESH_AFTER_SESSION_TIMEOUTS);
         return !isInFront() && store.loop().nanoTime() - queriedNanos < refreshInterval.toNanos();
     }
 

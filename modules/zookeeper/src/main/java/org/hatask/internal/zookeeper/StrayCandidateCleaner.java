@@ -41,7 +41,7 @@ final class StrayCandidateCleaner {
 
     void check() {
         ZooKeeperSession session = store.session();
-        Duration timeout = store.settings().sessionTimeout();
+        Duration timeout = store.sessionTimeout();
         Instant masterlessSince = state.view().masterlessSince();
         long now = store.loop().nanoTime();
         boolean stuck = masterlessSince != null

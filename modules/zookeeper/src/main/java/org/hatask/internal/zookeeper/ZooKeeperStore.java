@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
@@ -17,6 +16,7 @@ import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.coordination.store.AbstractCoordinationStore;
 import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.CoordinationStore;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
  * <p>Add all listeners before {@link #start()}, and close them before {@link #close()}. This object's monitor guards
  * the status, which Curator's connection thread writes.
  */
-public final class ZooKeeperStore implements CoordinationStore, Coordination, Supervised {
+public final class ZooKeeperStore extends AbstractCoordinationStore implements Coordination, Supervised {
 
     private static final Logger log = LoggerFactory.getLogger(ZooKeeperStore.class);
     private static final String LOGIN_PROBLEM = "login";
@@ -49,14 +49,11 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
             new ACL(ZooDefs.Perms.CREATE | ZooDefs.Perms.READ, ZooDefs.Ids.ANYONE_ID_UNSAFE));
 
     private final ZooKeeperSettings settings;
-    private final StorePaths paths;
     private final List<ACL> acl;
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final SingleThreadLoop callbacks = new SingleThreadLoop("ha-zookeeper-callback");
-    private final CoordinationProblems problems;
     private final ClientMonitor clientMonitor;
     private final CuratorFramework client;
-    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
     private final PendingRequests requests = new PendingRequests();
 
     /** Starts at 1, so that a new session, which starts at 0, is not {@linkplain ZooKeeperSession#isConfirmed confirmed} yet. */
@@ -75,12 +72,11 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
     private boolean closed;
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
+        super(new StorePaths(settings.cluster()), new CoordinationProblems(settings.cluster(), System::nanoTime));
         this.settings = settings;
         this.grantedTimeout = settings.sessionTimeout();
         this.stateSince = loop.now();
-        this.paths = new StorePaths(settings.cluster());
         this.acl = settings.auth() == null ? ZooDefs.Ids.OPEN_ACL_UNSAFE : ZooDefs.Ids.CREATOR_ALL_ACL;
-        this.problems = new CoordinationProblems(settings.cluster(), System::nanoTime);
         this.clientMonitor = new ClientMonitor(new HostLookup(problems)::servers, settings.login());
         this.client = newClient();
         client.getConnectionStateListenable().addListener(clientMonitor);
@@ -139,20 +135,11 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
         loop.schedule(sessionTimeout(), this::checkLogin);
     }
 
-    ZooKeeperSettings settings() {
-        return settings;
-    }
-
     // Store
 
     @Override
     public String name() {
         return "ZooKeeper";
-    }
-
-    @Override
-    public StorePaths paths() {
-        return paths;
     }
 
     @Override
@@ -177,11 +164,6 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
     }
 
     @Override
-    public void addListener(CoordinationStore.SessionListener listener) {
-        listeners.add(listener);
-    }
-
-    @Override
     public LocalCopy localCopy(String path, boolean recursive, Runnable onLoaded, Runnable changed) {
         return new CuratorLocalCopy(client, path, recursive, loop, onLoaded, changed);
     }
@@ -189,11 +171,6 @@ public final class ZooKeeperStore implements CoordinationStore, Coordination, Su
     @Override
     public CandidateQueue queue(ClusterState cluster, Runnable changed) {
         return new LatchQueue(this, cluster, changed);
-    }
-
-    @Override
-    public CoordinationProblems problems() {
-        return problems;
     }
 
     // ZooKeeper-specific access

@@ -9,7 +9,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -23,8 +22,8 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.groups.DeclarationRecord.Version;
 import org.hatask.internal.coordination.membership.StoreMembership;
+import org.hatask.internal.coordination.store.AbstractCoordinationStore;
 import org.hatask.internal.coordination.store.CandidateQueue;
-import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.coordination.store.RecordCodec;
@@ -56,7 +55,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The coordination thread (the {@link Loop}) owns the state.
  */
-public final class DeclarationGate implements CoordinationStore {
+public final class DeclarationGate extends AbstractCoordinationStore {
 
     private static final Logger log = LoggerFactory.getLogger(DeclarationGate.class);
     private static final String PROBLEM_KEY = "declarations";
@@ -65,11 +64,9 @@ public final class DeclarationGate implements CoordinationStore {
     private static final int CONFLICTS_SHOWN = 10;
 
     private final CoordinationStore store;
-    private final StorePaths paths;
     private final ClusterState state;
     private final Supplier<Placements> placementsSupplier;
     private final Duration connectWait;
-    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
 
     /** Completes with the timeout of the first session. */
     private final CompletableFuture<Duration> firstSessionTimeout = new CompletableFuture<>();
@@ -110,9 +107,9 @@ public final class DeclarationGate implements CoordinationStore {
             ClusterState state,
             Supplier<Placements> placementsSupplier,
             Duration connectWait) {
+        super(store.paths(), store.problems());
         this.connectWait = connectWait;
         this.store = store;
-        this.paths = store.paths();
         this.state = state;
         this.placementsSupplier = placementsSupplier;
         store.addListener(new SessionListener() {
@@ -423,18 +420,8 @@ public final class DeclarationGate implements CoordinationStore {
     }
 
     @Override
-    public void addListener(SessionListener listener) {
-        listeners.add(listener);
-    }
-
-    @Override
     public String name() {
         return store.name();
-    }
-
-    @Override
-    public StorePaths paths() {
-        return paths;
     }
 
     @Override
@@ -470,10 +457,5 @@ public final class DeclarationGate implements CoordinationStore {
     @Override
     public CandidateQueue queue(ClusterState cluster, Runnable changed) {
         return store.queue(cluster, changed);
-    }
-
-    @Override
-    public CoordinationProblems problems() {
-        return store.problems();
     }
 }

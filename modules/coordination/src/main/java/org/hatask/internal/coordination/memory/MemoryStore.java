@@ -2,16 +2,14 @@ package org.hatask.internal.coordination.memory;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.coordination.store.AbstractCoordinationStore;
 import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.ContentsWatcher;
 import org.hatask.internal.coordination.store.CoordinationProblems;
-import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.coordination.store.RecordQueue;
 import org.hatask.internal.coordination.store.SingleThreadLoop;
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Loop}) executes all requests. This object's lock guards the opening and closing of the session, because tests close the session
  * from other threads.
  */
-public final class MemoryStore implements CoordinationStore, Coordination {
+public final class MemoryStore extends AbstractCoordinationStore implements Coordination {
 
     /** Sessions do not expire. This value only sets the intervals of the periodic checks. */
     private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(1);
@@ -32,9 +30,6 @@ public final class MemoryStore implements CoordinationStore, Coordination {
     private final MemoryServer server;
     private final SingleThreadLoop loop = new SingleThreadLoop("ha-coordination");
     private final ContentsWatcher watcher = new ContentsWatcher(loop);
-    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
-    private final StorePaths paths;
-    private final CoordinationProblems problems;
     private volatile ConnectivitySince connectivity = new ConnectivitySince(Connectivity.CONNECTING, Instant.now());
     private volatile @Nullable MemorySession session;
     private boolean disconnected;
@@ -43,9 +38,8 @@ public final class MemoryStore implements CoordinationStore, Coordination {
 
     /** @param cluster the cluster name, for the log */
     public MemoryStore(String cluster, MemoryServer server) {
+        super(new StorePaths(cluster), new CoordinationProblems(cluster, System::nanoTime));
         this.server = server;
-        this.paths = new StorePaths(cluster);
-        this.problems = new CoordinationProblems(cluster, loop::nanoTime);
     }
 
     @Override
@@ -133,11 +127,6 @@ public final class MemoryStore implements CoordinationStore, Coordination {
     }
 
     @Override
-    public StorePaths paths() {
-        return paths;
-    }
-
-    @Override
     public Loop loop() {
         return loop;
     }
@@ -153,11 +142,6 @@ public final class MemoryStore implements CoordinationStore, Coordination {
     }
 
     @Override
-    public void addListener(SessionListener listener) {
-        listeners.add(listener);
-    }
-
-    @Override
     public LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed) {
         return watcher.localCopy(path, children, loaded, changed);
     }
@@ -165,11 +149,6 @@ public final class MemoryStore implements CoordinationStore, Coordination {
     @Override
     public CandidateQueue queue(ClusterState state, Runnable changed) {
         return new RecordQueue(this, state, changed);
-    }
-
-    @Override
-    public CoordinationProblems problems() {
-        return problems;
     }
 
     @Override

@@ -13,12 +13,12 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import javax.sql.DataSource;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.coordination.store.AbstractCoordinationStore;
 import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.ContentsWatcher;
 import org.hatask.internal.coordination.store.CoordinationProblems;
@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * <p>One thread, the {@link Loop}, owns all state. Statements run on a second thread, one at a time and on a connection
  * that only this store uses.
  */
-public final class JdbcCoordinationStore implements CoordinationStore, Coordination {
+public final class JdbcCoordinationStore extends AbstractCoordinationStore implements Coordination {
 
     private static final Logger log = LoggerFactory.getLogger(JdbcCoordinationStore.class);
     private static final String PROBLEM_KEY = "database";
@@ -97,10 +97,7 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
     private final SqlExecutor executor;
     private final Runnable cleanup;
     private final RandomGenerator random;
-    private final StorePaths paths;
-    private final CoordinationProblems problems;
     private final ContentsWatcher watcher;
-    private final List<SessionListener> listeners = new CopyOnWriteArrayList<>();
     private volatile ConnectionStatus connectionStatus;
     private volatile Duration maxPollDelay = MAX_POLL_DELAY;
 
@@ -183,13 +180,12 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
             SqlExecutor executor,
             RandomGenerator random,
             Runnable cleanup) {
+        super(new StorePaths(settings.cluster()), new CoordinationProblems(settings.cluster(), loop::nanoTime));
         this.settings = settings;
         this.loop = loop;
         this.executor = executor;
         this.random = random;
         this.cleanup = cleanup;
-        this.paths = new StorePaths(settings.cluster());
-        this.problems = new CoordinationProblems(settings.cluster(), loop::nanoTime);
         this.watcher = new ContentsWatcher(loop);
         this.connectionStatus = new ConnectionStatus(Connectivity.CONNECTING, loop.now());
     }
@@ -615,11 +611,6 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
     }
 
     @Override
-    public StorePaths paths() {
-        return paths;
-    }
-
-    @Override
     public Loop loop() {
         return loop;
     }
@@ -645,11 +636,6 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
     }
 
     @Override
-    public void addListener(SessionListener listener) {
-        listeners.add(listener);
-    }
-
-    @Override
     public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
         return watcher.localCopy(path, below, filled, changed);
     }
@@ -657,11 +643,6 @@ public final class JdbcCoordinationStore implements CoordinationStore, Coordinat
     @Override
     public CandidateQueue queue(ClusterState state, Runnable changed) {
         return new RecordQueue(this, state, changed);
-    }
-
-    @Override
-    public CoordinationProblems problems() {
-        return problems;
     }
 
     @Override
