@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,40 +76,6 @@ public record Node(
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
     }
 
-    /** Creates a node without a task list and without a version. */
-    public Node(
-            String id,
-            String incarnation,
-            URI uri,
-            NodeState state,
-            boolean masterEligible,
-            boolean acceptsTasks,
-            int weight,
-            @Nullable String zone,
-            Instant startedAt) {
-        this(
-                id,
-                incarnation,
-                uri,
-                state,
-                masterEligible,
-                acceptsTasks,
-                weight,
-                zone,
-                startedAt,
-                null,
-                null,
-                NodeLinks.BOTH,
-                null,
-                Set.of(),
-                MissingLabels.NONE,
-                List.of(),
-                NodeComponents.NONE,
-                false,
-                false,
-                NodeMarks.NONE);
-    }
-
     /** Returns whether both nodes have the same id and the same incarnation. */
     public boolean isSameProcessAs(Node other) {
         return id.equals(other.id) && incarnation.equals(other.incarnation);
@@ -161,109 +128,93 @@ public record Node(
     }
 
     public Node withState(NodeState newState) {
-        return copy(newState, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.state = newState);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
-        return copy(state, newTasks, version, links, labels, missingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.tasks = newTasks);
     }
 
     public Node withVersion(@Nullable String newVersion) {
-        return copy(state, tasks, newVersion, links, labels, missingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.version = newVersion);
     }
 
     public Node withLinks(NodeLinks newLinks) {
-        return copy(state, tasks, version, newLinks, labels, missingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.links = newLinks);
     }
 
     public Node withLabels(Set<String> newLabels) {
-        return copy(state, tasks, version, links, newLabels, missingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.labels = newLabels);
     }
 
     public Node withMissingLabels(MissingLabels newMissingLabels) {
-        return copy(state, tasks, version, links, labels, newMissingLabels, limits, components, hasTaskStore, marks);
+        return with(copy -> copy.missingLabels = newMissingLabels);
     }
 
     public Node withLimits(List<TaskLimit> newLimits) {
-        return copy(state, tasks, version, links, labels, missingLabels, newLimits, components, hasTaskStore, marks);
+        return with(copy -> copy.limits = newLimits);
     }
 
     public Node withComponents(NodeComponents newComponents) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, newComponents, hasTaskStore, marks);
+        return with(copy -> copy.components = newComponents);
     }
 
     public Node withTaskStore(boolean present) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, components, present, marks);
+        return with(copy -> copy.hasTaskStore = present);
     }
 
     public Node withMarks(NodeMarks newMarks) {
-        return copy(state, tasks, version, links, labels, missingLabels, limits, components, hasTaskStore, newMarks);
+        return with(copy -> copy.marks = newMarks);
     }
 
     public Node withLinkUri(@Nullable URI newLinkUri) {
-        return copy(newLinkUri, schedulingOff);
+        return with(copy -> copy.linkUri = newLinkUri);
     }
 
     public Node withSchedulingOff(boolean off) {
-        return copy(linkUri, off);
+        return with(copy -> copy.schedulingOff = off);
     }
 
-    private Node copy(@Nullable URI newLinkUri, boolean newSchedulingOff) {
+    private Node with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new Node(
                 id,
                 incarnation,
                 uri,
-                state,
+                copy.state,
                 masterEligible,
                 acceptsTasks,
                 weight,
                 zone,
                 startedAt,
-                tasks,
-                version,
-                links,
-                newLinkUri,
-                labels,
-                missingLabels,
-                limits,
-                components,
-                hasTaskStore,
-                newSchedulingOff,
-                marks);
+                copy.tasks,
+                copy.version,
+                copy.links,
+                copy.linkUri,
+                copy.labels,
+                copy.missingLabels,
+                copy.limits,
+                copy.components,
+                copy.hasTaskStore,
+                copy.schedulingOff,
+                copy.marks);
     }
 
-    private Node copy(
-            NodeState newState,
-            @Nullable Map<String, Integer> newTasks,
-            @Nullable String newVersion,
-            NodeLinks newLinks,
-            Set<String> newLabels,
-            MissingLabels newMissingLabels,
-            List<TaskLimit> newLimits,
-            NodeComponents newComponents,
-            boolean newHasTaskStore,
-            NodeMarks newMarks) {
-        return new Node(
-                id,
-                incarnation,
-                uri,
-                newState,
-                masterEligible,
-                acceptsTasks,
-                weight,
-                zone,
-                startedAt,
-                newTasks,
-                newVersion,
-                newLinks,
-                linkUri,
-                newLabels,
-                newMissingLabels,
-                newLimits,
-                newComponents,
-                newHasTaskStore,
-                schedulingOff,
-                newMarks);
+    /** The values that a {@code with} method can replace. */
+    private final class Copy {
+        private NodeState state = state();
+        private @Nullable Map<String, Integer> tasks = tasks();
+        private @Nullable String version = version();
+        private NodeLinks links = links();
+        private @Nullable URI linkUri = linkUri();
+        private Set<String> labels = labels();
+        private MissingLabels missingLabels = missingLabels();
+        private List<TaskLimit> limits = limits();
+        private NodeComponents components = components();
+        private boolean hasTaskStore = hasTaskStore();
+        private boolean schedulingOff = schedulingOff();
+        private NodeMarks marks = marks();
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

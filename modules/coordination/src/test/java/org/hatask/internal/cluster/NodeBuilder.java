@@ -2,6 +2,8 @@ package org.hatask.internal.cluster;
 
 import java.net.URI;
 import java.time.Instant;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Builds {@link Node} records for tests. By default a node is up, listens at {@code http://<id>}, and may lead and execute tasks. */
@@ -61,6 +63,26 @@ public final class NodeBuilder {
 
     public Node build() {
         URI address = uri != null ? uri : URI.create("http://" + id);
-        return new Node(id, incarnation, address, NodeState.UP, masterEligible, acceptsTasks, weight, zone, startedAt);
+        return new Node(
+                id,
+                incarnation,
+                address,
+                NodeState.UP,
+                masterEligible,
+                acceptsTasks,
+                weight,
+                zone,
+                startedAt,
+                null,
+                null,
+                NodeLinks.BOTH,
+                null,
+                Set.of(),
+                MissingLabels.NONE,
+                List.of(),
+                NodeComponents.NONE,
+                false,
+                false,
+                NodeMarks.NONE);
     }
 }

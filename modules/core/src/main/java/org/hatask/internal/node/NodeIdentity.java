@@ -9,9 +9,14 @@ import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeComponents;
+import org.hatask.internal.cluster.NodeLinks;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
@@ -255,17 +260,26 @@ public final class NodeIdentity {
 
     private Node node(URI uri) {
         return new Node(
-                        id,
-                        incarnation,
-                        uri,
-                        NodeState.UP,
-                        properties.masterEligible(),
-                        properties.acceptsTasks(),
-                        properties.weight(),
-                        zone(),
-                        startedAt)
-                .withVersion(version())
-                .withLabels(properties.labels());
+                id,
+                incarnation,
+                uri,
+                NodeState.UP,
+                properties.masterEligible(),
+                properties.acceptsTasks(),
+                properties.weight(),
+                zone(),
+                startedAt,
+                /* tasks= */ null,
+                version(),
+                NodeLinks.BOTH,
+                /* linkUri= */ null,
+                properties.labels(),
+                MissingLabels.NONE,
+                List.of(),
+                NodeComponents.NONE,
+                /* hasTaskStore= */ false,
+                /* schedulingOff= */ false,
+                NodeMarks.NONE);
     }
 
     /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */

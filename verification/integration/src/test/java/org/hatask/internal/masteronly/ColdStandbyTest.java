@@ -7,9 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
-import java.net.URI;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -25,7 +23,7 @@ import org.hatask.StandbyException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.NodeBuilder;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
@@ -107,7 +105,7 @@ class ColdStandbyTest {
         @Bean
         MasterComponents components(
                 ConfigurableApplicationContext application, ComponentPostProcessor marked, ColdStandby cold) {
-            Node self = new Node("n1", "a", URI.create("http://n1"), NodeState.UP, true, true, 1, null, Instant.EPOCH);
+            Node self = NodeBuilder.aNode("n1", "a").build();
             Mastership inEveryEpoch = new Mastership() {
                 @Override
                 public long heldEpoch() {

@@ -364,8 +364,12 @@ class DeclaredSchedulesTest {
     void aDispatcherEndsNoSchedule() {
         TestScheduler declaring = start("1", "two");
         Node worker = member("1");
-        TestScheduler dispatcher = start(new Node(
-                worker.id(), worker.incarnation(), worker.uri(), worker.state(), false, false, 1, null, START));
+        TestScheduler dispatcher = start(aNode(worker.id(), worker.incarnation())
+                .at(worker.uri())
+                .masterEligible(false)
+                .acceptsTasks(false)
+                .startedAt(START)
+                .build());
 
         stop(declaring);
 
