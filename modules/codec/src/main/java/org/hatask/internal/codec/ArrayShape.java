@@ -17,7 +17,7 @@ final class ArrayShape extends Shape {
     private final ValuePosition elementPosition;
 
     ArrayShape(Class<?> type, ValuePosition elementPosition) {
-        super(type.getName(), type);
+        super(type.getName(), type, Form.ARRAY);
         this.component = type.getComponentType();
         this.elementPosition = elementPosition;
     }

@@ -21,7 +21,7 @@ final class EnumShape extends Shape {
     private final Supplier<Map<String, Object>> constants;
 
     EnumShape(Class<?> type) {
-        super(type.getName(), type);
+        super(type.getName(), type, Form.SCALAR);
         this.constants = SingletonSupplier.of(() -> {
             Map<String, Object> byName = new HashMap<>();
             for (Object constant : type.getEnumConstants()) {
@@ -29,11 +29,6 @@ final class EnumShape extends Shape {
             }
             return byName;
         });
-    }
-
-    @Override
-    public boolean hasIdentity() {
-        return false;
     }
 
     @Override

@@ -11,7 +11,6 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
-import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -58,14 +57,10 @@ final class EventSource {
 
     /** Reads the value that starts at the parser's current token. */
     void read(StateReader in, Object event) throws IOException {
-        set(event, in.readField(eventClass, position));
+        ForwardReference.whenResolved(in.readField(eventClass, position), source -> set(event, source));
     }
 
-    private void set(Object event, @Nullable Object source) throws IOException {
-        if (source instanceof ForwardReference reference) {
-            reference.whenResolved(resolved -> set(event, resolved));
-            return;
-        }
+    private void set(Object event, Object source) throws ValueCodecException {
         try {
             // The field is protected, so the event's own class may set the field.
             MethodHandles.privateLookupIn(eventClass, MethodHandles.lookup())

@@ -33,7 +33,7 @@ final class JsonNodeShape extends Shape {
     private final ValuePosition objectPosition;
 
     JsonNodeShape(Class<?> node, Shapes shapes) throws ValueCodecException {
-        super(node.getName(), node);
+        super(node.getName(), node, Form.ARRAY);
         try {
             Class<?> type = Class.forName(node.getPackageName() + ".json.JsonMapper", true, node.getClassLoader());
             this.mapper = type.getConstructor().newInstance();

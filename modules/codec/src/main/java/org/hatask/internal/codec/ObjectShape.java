@@ -51,7 +51,7 @@ final class ObjectShape extends Shape {
     private final @Nullable EventSource eventSource;
 
     ObjectShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
-        super(type.raw().getName(), type.raw());
+        super(type.raw().getName(), type.raw(), Form.OBJECT);
         this.fields = StateField.of(type, shapes);
         DeclaredType ancestor = nearestJdkSuperclass(type);
         boolean isEvent = ancestor.raw() == EventObject.class;
@@ -81,11 +81,6 @@ final class ObjectShape extends Shape {
             positions.putAll(inheritedContainer.childPositions());
         }
         return positions;
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override

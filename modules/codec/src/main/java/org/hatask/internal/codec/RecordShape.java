@@ -32,7 +32,7 @@ final class RecordShape extends Shape {
     private final boolean hasIdentity;
 
     RecordShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
-        super(type.raw().getName(), type.raw());
+        super(type.raw().getName(), type.raw(), Form.OBJECT);
         this.fields = StateField.of(type, shapes);
         Class<?>[] components = Arrays.stream(type.raw().getRecordComponents())
                 .map(RecordComponent::getType)
@@ -55,11 +55,6 @@ final class RecordShape extends Shape {
     @Override
     public Map<String, ValuePosition> childPositions() {
         return StateField.positionsByName(fields);
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override

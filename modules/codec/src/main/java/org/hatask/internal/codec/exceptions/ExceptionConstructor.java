@@ -33,8 +33,7 @@ import java.util.regex.PatternSyntaxException;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.StateField;
 import org.hatask.internal.codec.format.ThrowableAccess;
-import org.hatask.internal.codec.format.ValueCodecException;
-import org.jspecify.annotations.Nullable;
+import org.hatask.internal.codec.jdk.CompositeShape.PartExtractor;
 import org.xml.sax.SAXParseException;
 
 /**
@@ -45,7 +44,7 @@ import org.xml.sax.SAXParseException;
  * @param parameters the parameter types of the constructor
  * @param extractor extracts the constructor arguments from an exception
  */
-record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentExtractor extractor) {
+record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, PartExtractor<Throwable> extractor) {
 
     private static final ExceptionConstructor MESSAGE_ONLY = new ExceptionConstructor(
             Throwable.class, List.of(String.class), error -> new Object[] {ThrowableAccess.message(error)});
@@ -112,19 +111,8 @@ record ExceptionConstructor(Class<?> type, List<Class<?>> parameters, ArgumentEx
                     new Object[] {e.getConversion()}),
             constructor(UnknownFormatFlagsException.class, List.of(String.class), e -> new Object[] {e.getFlags()}));
 
-    /** Extracts the constructor arguments from an exception. */
-    interface ArgumentExtractor {
-        @Nullable
-        Object[] extract(Throwable error) throws ValueCodecException;
-    }
-
-    private interface TypedArgumentExtractor<T> {
-        @Nullable
-        Object[] extract(T error) throws ValueCodecException;
-    }
-
     private static <T extends Throwable> ExceptionConstructor constructor(
-            Class<T> type, List<Class<?>> parameters, TypedArgumentExtractor<T> extractor) {
+            Class<T> type, List<Class<?>> parameters, PartExtractor<T> extractor) {
         return new ExceptionConstructor(type, parameters, error -> extractor.extract(type.cast(error)));
     }
 

@@ -27,14 +27,9 @@ public final class TextOnlyExceptionShape extends Shape {
     private final ValuePosition framePosition;
 
     public TextOnlyExceptionShape(String name, Shapes shapes) {
-        super(name, RemoteTaskException.class);
+        super(name, RemoteTaskException.class, Form.OBJECT);
         this.throwablePosition = shapes.position(Throwable.class);
         this.framePosition = shapes.position(Object.class);
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override

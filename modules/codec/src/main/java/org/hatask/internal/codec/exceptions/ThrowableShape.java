@@ -56,7 +56,7 @@ public final class ThrowableShape extends Shape {
     private final SerializationConstructor constructor;
 
     public ThrowableShape(DeclaredType type, Shapes shapes) throws ValueCodecException {
-        super(type.raw().getName(), type.raw());
+        super(type.raw().getName(), type.raw(), Form.OBJECT);
         this.jdkConstructor = ExceptionConstructor.of(type.raw());
         this.parameterPositions =
                 jdkConstructor.parameters().stream().map(shapes::position).toArray(ValuePosition[]::new);
@@ -90,11 +90,6 @@ public final class ThrowableShape extends Shape {
     @Override
     public Map<String, ValuePosition> childPositions() {
         return StateField.positionsByName(fields);
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override

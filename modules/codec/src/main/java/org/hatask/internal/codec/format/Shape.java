@@ -15,17 +15,26 @@ import java.util.Map;
  */
 public abstract class Shape {
 
+    /** The kind of JSON value that a shape writes. */
+    protected enum Form {
+        SCALAR,
+        ARRAY,
+        OBJECT
+    }
+
     /** The type name that is written if the declared type does not imply this shape. */
     private final String name;
 
     private final Class<?> type;
+    private final Form form;
 
     private final boolean isAlwaysAllowed;
     private final boolean hasOwnLayout;
 
-    protected Shape(String name, Class<?> type) {
+    protected Shape(String name, Class<?> type, Form form) {
         this.name = name;
         this.type = type;
+        this.form = form;
         this.isAlwaysAllowed = type.isArray() || JdkClasses.isJdkClass(type);
         this.hasOwnLayout = JdkClasses.hasOwnLayout(type);
     }
@@ -51,8 +60,8 @@ public abstract class Shape {
      * Returns whether a value is written as the members of a JSON object, which can also hold the type name. Otherwise
      * the value is written as one JSON value.
      */
-    public boolean hasMembers() {
-        return false;
+    public final boolean hasMembers() {
+        return form == Form.OBJECT;
     }
 
     /**
@@ -60,7 +69,7 @@ public abstract class Shape {
      * written as a JSON array or object can keep its identity.
      */
     public boolean hasIdentity() {
-        return true;
+        return form != Form.SCALAR;
     }
 
     /** Returns whether even the declared class is named, because a version that declares a list would misread the array. */

@@ -31,7 +31,7 @@ final class EnhancedEntityShape extends Shape implements LazyShape {
     private final HibernateShapes hibernate;
 
     EnhancedEntityShape(Shape fields, Shape unloaded, Shapes shapes, HibernateShapes hibernate) {
-        super(fields.name(), fields.type());
+        super(fields.name(), fields.type(), Form.OBJECT);
         this.fields = fields;
         this.unloaded = unloaded;
         this.namePosition = shapes.position(String.class);
@@ -57,11 +57,6 @@ final class EnhancedEntityShape extends Shape implements LazyShape {
     @Override
     public Shape shapeOf(Object value) {
         return Hibernate.isInitialized(value) ? this : unloaded;
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override

@@ -49,7 +49,7 @@ final class HibernateCollectionShape extends Shape implements LazyShape {
     private final HibernateShapes hibernate;
 
     HibernateCollectionShape(ValuePosition position, Shapes shapes, HibernateShapes hibernate) {
-        super(UNLOADED_COLLECTION, position.declared().raw());
+        super(UNLOADED_COLLECTION, position.declared().raw(), Form.ARRAY);
         ValuePosition text = shapes.position(String.class);
         this.position = position;
         this.partPositions = new ValuePosition[] {text, text, shapes.position(Object.class)};

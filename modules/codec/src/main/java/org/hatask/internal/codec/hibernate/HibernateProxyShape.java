@@ -27,7 +27,7 @@ final class HibernateProxyShape extends Shape implements LazyShape {
     private final HibernateShapes hibernate;
 
     HibernateProxyShape(ValuePosition position, Shapes shapes, HibernateShapes hibernate) {
-        super(UNLOADED_ENTITY, position.declared().raw());
+        super(UNLOADED_ENTITY, position.declared().raw(), Form.ARRAY);
         this.position = position;
         this.partPositions = new ValuePosition[] {shapes.position(Class.class), shapes.position(Object.class)};
         this.hibernate = hibernate;

@@ -19,13 +19,8 @@ final class ClassShape extends Shape {
     private final ValuePosition objectPosition;
 
     ClassShape(Shapes shapes) {
-        super(Class.class.getName(), Class.class);
+        super(Class.class.getName(), Class.class, Form.SCALAR);
         this.objectPosition = shapes.position(Object.class);
-    }
-
-    @Override
-    public boolean hasIdentity() {
-        return false;
     }
 
     @Override

@@ -50,7 +50,7 @@ public final class CompositeShape<T> extends Shape {
             StateReader.Assembler assembler,
             @Nullable AssemblyCost cost,
             ValuePosition... positions) {
-        super(name, type);
+        super(name, type, Form.ARRAY);
         this.cost = cost;
         this.extractor = extractor;
         this.assembler = assembler;

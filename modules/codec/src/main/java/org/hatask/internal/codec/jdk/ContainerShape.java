@@ -47,7 +47,7 @@ public final class ContainerShape extends Shape {
             boolean isSorted,
             Shapes shapes,
             DeclaredType declared) {
-        super(type.getName(), type);
+        super(type.getName(), type, Form.ARRAY);
         this.factory = factory;
         this.isSorted = isSorted;
         this.comparatorPosition = shapes.position(Comparator.class);

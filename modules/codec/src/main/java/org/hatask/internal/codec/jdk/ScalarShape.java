@@ -35,14 +35,9 @@ public final class ScalarShape<T> extends Shape {
     }
 
     ScalarShape(String name, Class<?> type, ScalarWriter<T> writer, ScalarReader<T> reader) {
-        super(name, type);
+        super(name, type, Form.SCALAR);
         this.writer = writer;
         this.reader = reader;
-    }
-
-    @Override
-    public boolean hasIdentity() {
-        return false;
     }
 
     @Override

@@ -24,7 +24,7 @@ public final class KotlinObjectShape extends Shape {
     private final Field instance;
 
     private KotlinObjectShape(Class<?> type, Field instance) {
-        super(type.getName(), type);
+        super(type.getName(), type, Form.OBJECT);
         this.instance = instance;
     }
 
@@ -55,11 +55,6 @@ public final class KotlinObjectShape extends Shape {
                 .filter(field -> Modifier.isStatic(field.getModifiers()) && Modifier.isFinal(field.getModifiers()))
                 .findFirst()
                 .orElse(null);
-    }
-
-    @Override
-    public boolean hasMembers() {
-        return true;
     }
 
     @Override
