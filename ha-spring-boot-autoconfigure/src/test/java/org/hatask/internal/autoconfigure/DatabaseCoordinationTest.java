@@ -142,7 +142,7 @@ class DatabaseCoordinationTest {
     @Test
     void webApplicationsOfADatabaseElsewhereNeedAKey() {
         bare.withBean(DataSource.class, () -> new DriverManagerDataSource("jdbc:h2:tcp://db.invalid:1/x", "sa", ""))
-                .withBean(EmbeddedServer.class, () -> () -> null)
+                .withBean(EmbeddedServer.class, () -> () -> -1)
                 .run(context -> assertThat(cure(context.getStartupFailure()))
                         .contains("ha.security.key, or")
                         .doesNotContain("ha.zookeeper"));

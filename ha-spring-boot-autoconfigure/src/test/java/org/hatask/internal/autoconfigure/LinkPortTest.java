@@ -41,8 +41,7 @@ class LinkPortTest {
             .withInitializer(
                     context -> context.getEnvironment().setConversionService(new ApplicationConversionService()));
 
-    private final ApplicationContextRunner web =
-            worker.withBean(EmbeddedServer.class, () -> () -> new EmbeddedServer.RunningServer(8080));
+    private final ApplicationContextRunner web = worker.withBean(EmbeddedServer.class, () -> () -> 8080);
 
     private static Node self(ApplicationContext context) {
         return context.getBean(ClusterParts.class).state().view().self();

@@ -1,7 +1,5 @@
 package org.hatask.internal.node;
 
-import org.jspecify.annotations.Nullable;
-import org.springframework.boot.web.server.WebServer;
 import org.springframework.context.ApplicationContext;
 
 /**
@@ -11,9 +9,8 @@ import org.springframework.context.ApplicationContext;
 @FunctionalInterface
 public interface EmbeddedServer {
 
-    /** Returns the server, or null until the server is running. Thread-safe. */
-    @Nullable
-    RunningServer runningServer();
+    /** Returns the port on which the server listens, or a value below 1 while it does not listen. Thread-safe. */
+    int port();
 
     /** Returns whether the application has an embedded server that is configured to listen on a port. */
     static boolean willListen(ApplicationContext context) {
@@ -22,18 +19,5 @@ public interface EmbeddedServer {
                         .getProperty("server.port", "")
                         .strip()
                         .startsWith("-");
-    }
-
-    /**
-     * Describes a running web server. Other classes use this record instead of Spring Boot's {@code WebServer}, which
-     * Spring Boot 4 provides only to web applications.
-     *
-     * @param port negative if the server does not listen on a port
-     */
-    record RunningServer(int port) {
-
-        public static @Nullable RunningServer of(@Nullable WebServer server) {
-            return server == null ? null : new RunningServer(server.getPort());
-        }
     }
 }

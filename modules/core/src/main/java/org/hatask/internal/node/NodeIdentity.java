@@ -195,15 +195,13 @@ public final class NodeIdentity {
     /** Identifies the socket on which the web server listens, or returns null if there is none. */
     @Nullable
     String socket() {
-        EmbeddedServer.RunningServer server = runningServer();
-        return server == null || server.port() <= 0
-                ? null
-                : machine.socket(context.getEnvironment().getProperty("server.address", ""), server.port());
+        int port = webPort();
+        return port <= 0 ? null : machine.socket(context.getEnvironment().getProperty("server.address", ""), port);
     }
 
-    private EmbeddedServer.@Nullable RunningServer runningServer() {
+    private int webPort() {
         EmbeddedServer embedded = context.getBeanProvider(EmbeddedServer.class).getIfAvailable();
-        return embedded == null ? null : embedded.runningServer();
+        return embedded == null ? -1 : embedded.port();
     }
 
     public String id() {
@@ -217,9 +215,8 @@ public final class NodeIdentity {
 
     /** Returns the description that other nodes see, except for the links. */
     Node complete(boolean inMemory) {
-        EmbeddedServer.RunningServer server = runningServer();
-        if (server != null && server.port() > 0) {
-            return node(uri(server));
+        if (hasWebServer()) {
+            return node(webUri());
         }
         // Nodes in the same process reach each other by this address, which must therefore be unique.
         String path = inMemory ? "/" + URLEncoder.encode(id, StandardCharsets.UTF_8) : "";
@@ -227,8 +224,7 @@ public final class NodeIdentity {
     }
 
     boolean hasWebServer() {
-        EmbeddedServer.RunningServer server = runningServer();
-        return server != null && server.port() > 0;
+        return webPort() > 0;
     }
 
     /** Returns the local address of the link port if {@code ha.link.address} is not set, or null for all addresses. */
@@ -247,10 +243,10 @@ public final class NodeIdentity {
                 hasConfiguredHost() || local == null || local.isAnyLocalAddress() ? host : local.getHostAddress());
     }
 
-    private URI uri(EmbeddedServer.RunningServer server) {
+    private URI webUri() {
         String serverScheme = WebSettings.usesTls(context.getEnvironment()) ? "https" : "http";
         String scheme = Objects.requireNonNullElse(properties.scheme(), serverScheme);
-        int port = Objects.requireNonNullElse(properties.port(), server.port());
+        int port = Objects.requireNonNullElse(properties.port(), webPort());
         return URI.create(scheme + "://" + bracketed(host) + ":" + port + WebSettings.basePath(context));
     }
 

@@ -2,6 +2,7 @@ package org.hatask.internal.boot3;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.hatask.internal.actuator.endpoint.HaHealth;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.node.EmbeddedServer;
@@ -18,6 +19,7 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.web.context.WebServerApplicationContext;
+import org.springframework.boot.web.server.WebServer;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -35,7 +37,9 @@ public class HaBoot3AutoConfiguration {
         @Nullable
         EmbeddedServer haEmbeddedServer(ApplicationContext context) {
             return context instanceof WebServerApplicationContext web
-                    ? () -> EmbeddedServer.RunningServer.of(web.getWebServer())
+                    ? () -> Optional.ofNullable(web.getWebServer())
+                            .map(WebServer::getPort)
+                            .orElse(-1)
                     : null;
         }
     }

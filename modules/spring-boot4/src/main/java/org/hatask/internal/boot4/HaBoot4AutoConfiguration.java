@@ -2,6 +2,7 @@ package org.hatask.internal.boot4;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import org.hatask.internal.actuator.endpoint.HaHealth;
 import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.internal.node.EmbeddedServer;
@@ -17,6 +18,7 @@ import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEn
 import org.springframework.boot.health.contributor.AbstractHealthIndicator;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.Status;
+import org.springframework.boot.web.server.WebServer;
 import org.springframework.boot.web.server.context.WebServerApplicationContext;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -35,7 +37,9 @@ public class HaBoot4AutoConfiguration {
         @Nullable
         EmbeddedServer haEmbeddedServer(ApplicationContext context) {
             return context instanceof WebServerApplicationContext web
-                    ? () -> EmbeddedServer.RunningServer.of(web.getWebServer())
+                    ? () -> Optional.ofNullable(web.getWebServer())
+                            .map(WebServer::getPort)
+                            .orElse(-1)
                     : null;
         }
     }
