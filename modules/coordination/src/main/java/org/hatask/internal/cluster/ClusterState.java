@@ -13,7 +13,7 @@ import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds the newest {@link ClusterView}, from which the rest of the engine reads the members and the masters. The {@link Membership} and the
+ * Holds the newest {@link ClusterView}, from which the rest of the engine reads the members and the masters. The membership and the
  * {@link MasterElection} replace the view under this object's lock, and any thread can read the view without a lock.
  *
  * <p>There are two kinds of subscribers. Listeners may block, and run on the given executor, which must have one thread so that the order

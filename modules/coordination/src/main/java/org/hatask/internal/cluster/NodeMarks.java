@@ -39,7 +39,7 @@ public record NodeMarks(
     /** The name in {@link #failing} for a node on which one task after another fails. */
     public static final String ALL_TASKS = "*";
 
-    public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false);
+    public static final NodeMarks NONE = new NodeMarks(false, null, Map.of(), null, false, Map.of(), List.of());
 
     public NodeMarks {
         // A stored record may lack a map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
@@ -47,16 +47,6 @@ public record NodeMarks(
         masterTasks =
                 masterTasks == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(masterTasks)));
         succeeding = succeeding == null ? List.of() : List.copyOf(new TreeSet<>(succeeding));
-    }
-
-    /** Creates marks without problems of {@code MASTER} tasks. */
-    public NodeMarks(
-            boolean starting,
-            @Nullable String unfit,
-            Map<String, String> failing,
-            @Nullable String handOver,
-            boolean backingOff) {
-        this(starting, unfit, failing, handOver, backingOff, Map.of(), List.of());
     }
 
     /** Returns whether the node is only the last resort for all tasks. */

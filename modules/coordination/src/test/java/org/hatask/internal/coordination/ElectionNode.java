@@ -140,7 +140,7 @@ public class ElectionNode implements AutoCloseable {
 
     /** Publishes a cause to hand over, or no marks for null. */
     public void preferOtherNodes(@Nullable String reason) {
-        publish(new NodeMarks(false, reason, Map.of(), reason, false));
+        publish(new NodeMarks(false, reason, Map.of(), reason, false, Map.of(), List.of()));
     }
 
     public void publish(NodeMarks marks) {

@@ -383,7 +383,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");
         awaitCandidate(n2);
-        n2.publish(new NodeMarks(true, null, Map.of(), null, false));
+        n2.publish(new NodeMarks(true, null, Map.of(), null, false, Map.of(), List.of()));
         await().until(() ->
                 n1.state.view().members().stream().anyMatch(node -> node.marks().starting()));
 
@@ -437,7 +437,8 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
         N n2 = start("n2", LONG_SESSION);
         awaitInElection(n2);
         // The mark is not published yet, so n1 accepts the command.
-        n2.state.updateSelf(self -> self.withMarks(new NodeMarks(false, null, Map.of(), "n2 is suspect", false)));
+        n2.state.updateSelf(self ->
+                self.withMarks(new NodeMarks(false, null, Map.of(), "n2 is suspect", false, Map.of(), List.of())));
 
         OperatorAction action = n1.submit(CommandKind.PROMOTE, "n2");
 

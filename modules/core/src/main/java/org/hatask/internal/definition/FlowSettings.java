@@ -16,8 +16,6 @@ public record FlowSettings(int priority, @Nullable TaskLimit limit, int keyParam
     /** The highest priority. */
     public static final int MAX_PRIORITY = 1000;
 
-    public static final FlowSettings NONE = new FlowSettings(0, null, BalanceSettings.NO_KEY);
-
     /** Returns whether the task itself declares that the calls of one key run one at a time, in order. */
     public boolean isOrdered() {
         return limit != null && limit.ordered();

@@ -32,20 +32,8 @@ public record RetrySettings(
         noRetryFor = List.copyOf(noRetryFor);
     }
 
-    /** Creates the settings that a task declares itself. */
-    public RetrySettings(
-            int maxAttempts,
-            @Nullable Duration delay,
-            double multiplier,
-            @Nullable Duration maxDelay,
-            double jitter,
-            List<Class<? extends Throwable>> retryFor,
-            List<Class<? extends Throwable>> noRetryFor) {
-        this(maxAttempts, delay, multiplier, maxDelay, jitter, retryFor, noRetryFor, false);
-    }
-
     /** Returns the settings for a direct call. */
     public RetrySettings forCalls() {
-        return isDefault ? new RetrySettings(1, null, multiplier, null, jitter, List.of(), List.of()) : this;
+        return isDefault ? new RetrySettings(1, null, multiplier, null, jitter, List.of(), List.of(), false) : this;
     }
 }

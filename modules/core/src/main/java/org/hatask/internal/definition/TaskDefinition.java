@@ -103,10 +103,7 @@ public record TaskDefinition(
             Duration slowAfter,
             @Nullable NodeConcurrency concurrency,
             int slots,
-            @Nullable Duration retention) {
-
-        public static final RunLimits NONE = new RunLimits(NO_LIMIT, NO_LIMIT, null, 0, null);
-    }
+            @Nullable Duration retention) {}
 
     public TaskDefinition {
         parameterTypes = List.copyOf(parameterTypes);

@@ -57,20 +57,8 @@ public final class CrashTakeover implements LinkTransport.PeerWatcher {
         void watch(Collection<Node> targets, LinkTransport.PeerWatcher watcher);
     }
 
-    /** Starts watching. */
-    public CrashTakeover(
-            ClusterState cluster, MasterElection election, CrashWitnesses witnesses, LinkTransport transport) {
-        this(
-                cluster,
-                election,
-                witnesses::report,
-                transport::watch,
-                node -> transport.links().stream()
-                        .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation())));
-    }
-
     /**
-     * Starts watching, with replaceable access to the links.
+     * Starts watching.
      *
      * @param onNeighbourChecked called with a watched member and whether that member refused a connection
      * @param hasOutgoingLink tests whether this node has an open outgoing link to a node

@@ -80,7 +80,6 @@ final class Link {
 
     private volatile long lastReceivedNanos;
     private volatile long lastUsedNanos;
-    private volatile boolean goAwayReceived;
     private volatile boolean goAwayAcknowledged;
     private volatile @Nullable NodeReport lastPeerReport;
     private volatile @Nullable ReceivedHeartbeat lastHeartbeat;
@@ -337,7 +336,6 @@ final class Link {
         } else if (frame instanceof Frame.Fragment fragment) {
             onFragment(fragment);
         } else if (frame instanceof Frame.GoAway) {
-            goAwayReceived = true;
             context.listener().onGoAway(this);
             // The acknowledgement promises that no call follows, so it must be sent after all queued calls.
             outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()), nonCallQueueLimit());
@@ -663,7 +661,6 @@ final class Link {
                 pendingCalls.size(),
                 incomingCalls.size(),
                 Instant.now().minusNanos(silentNanos),
-                goAwayReceived,
                 lastPeerReport);
     }
 

@@ -14,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param pending the number of this node's calls that are waiting for a response
  * @param serving the number of the peer's calls that have no response yet
  * @param lastSeen when data last arrived
- * @param leaving whether the peer has announced that it accepts no new calls
  * @param report the report from the peer's last heartbeat, or null before the first heartbeat
  */
 public record LinkInfo(
@@ -25,5 +24,4 @@ public record LinkInfo(
         int pending,
         int serving,
         Instant lastSeen,
-        boolean leaving,
         @Nullable NodeReport report) {}

@@ -13,7 +13,6 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.GroupCommandHandler;
 import org.hatask.internal.cluster.MasterElection;
 import org.hatask.internal.cluster.MastershipListener;
-import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Placements;
 import org.hatask.internal.coordination.commands.StoreCommandHandler;
 import org.hatask.internal.coordination.election.StoreElection;
@@ -57,7 +56,7 @@ public final class ClusterParts implements AutoCloseable {
     private final Coordination coordination;
     private final DeclarationGate store;
     private final ClusterEvents events;
-    private final Membership membership;
+    private final StoreMembership membership;
     private final MasterElection election;
     private final StoreGroups groups;
     private final CommandHandler commands;
@@ -136,7 +135,7 @@ public final class ClusterParts implements AutoCloseable {
         return events;
     }
 
-    public Membership membership() {
+    public StoreMembership membership() {
         return membership;
     }
 

@@ -129,7 +129,9 @@ public final class NodeLifecycle
             work.onProcessDied(incarnation);
             parts.groups().onProcessDied(incarnation);
         });
-        new CrashTakeover(cluster, parts.election(), witnesses, transport);
+        Predicate<Node> hasOutgoingLink = node -> transport.links().stream()
+                .anyMatch(link -> link.dialled() && link.incarnation().equals(node.incarnation()));
+        new CrashTakeover(cluster, parts.election(), witnesses::report, transport::watch, hasOutgoingLink);
     }
 
     @Override

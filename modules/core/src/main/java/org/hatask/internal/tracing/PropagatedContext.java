@@ -100,11 +100,6 @@ public final class PropagatedContext implements CallerContext {
     private final Set<String> loggedUnsupportedKeys = ConcurrentHashMap.newKeySet();
     private final Set<Object> loggedUnclearedKeys = ConcurrentHashMap.newKeySet();
 
-    /** Creates a context for an application without classes of its own. */
-    public PropagatedContext(ContextRegistry registry) {
-        this(registry, List.of(), PropagatedContext.class.getClassLoader());
-    }
-
     /** Creates the context with Micrometer's global registry. */
     public static CallerContext of(List<String> applicationPackages, ClassLoader loader) {
         return new PropagatedContext(ContextRegistry.getInstance(), applicationPackages, loader);
@@ -204,7 +199,7 @@ public final class PropagatedContext implements CallerContext {
         for (ThreadLocalAccessor<?> accessor : registry.getThreadLocalAccessors()) {
             JsonNode value = values.get(String.valueOf(accessor.key()));
             if (value != null && !isPropagatedSeparately(accessor)) {
-                set(accessor, value);
+                value.properties().forEach(byKind -> set(accessor, byKind.getKey(), byKind.getValue()));
             }
         }
     }
@@ -229,12 +224,6 @@ public final class PropagatedContext implements CallerContext {
                             e);
                 }
             }
-        }
-    }
-
-    private void set(ThreadLocalAccessor<?> accessor, JsonNode valueByKind) {
-        for (Map.Entry<String, JsonNode> field : valueByKind.properties()) {
-            set(accessor, field.getKey(), field.getValue());
         }
     }
 

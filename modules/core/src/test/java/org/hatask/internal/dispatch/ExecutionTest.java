@@ -314,7 +314,7 @@ class ExecutionTest {
 
     @Test
     void aCallWaitsForABusyNodeButUsesAnUnfitNodeAsTheLastResort() {
-        Node unfit = n2.withMarks(new NodeMarks(false, "it is broken", Map.of(), null, false));
+        Node unfit = n2.withMarks(new NodeMarks(false, "it is broken", Map.of(), null, false, Map.of(), List.of()));
         view = view(null, unfit, n3);
         Execution execution = execution("any");
 

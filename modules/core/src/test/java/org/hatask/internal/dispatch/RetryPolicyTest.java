@@ -102,6 +102,6 @@ class RetryPolicyTest {
 
     private static RetrySettings settings(
             List<Class<? extends Throwable>> retryFor, List<Class<? extends Throwable>> noRetryFor) {
-        return new RetrySettings(1, null, 2, null, 0, retryFor, noRetryFor);
+        return new RetrySettings(1, null, 2, null, 0, retryFor, noRetryFor, false);
     }
 }

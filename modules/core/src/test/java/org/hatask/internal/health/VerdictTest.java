@@ -78,7 +78,8 @@ class VerdictTest {
     private final List<OpenAttempt> open = new ArrayList<>();
     private final Node n1 = aNode("n1", "i1").build();
     private final Node n2 = aNode("n2", "i2").build();
-    private final Node failingN2 = n2.withMarks(new NodeMarks(false, null, Map.of(any.name(), "fails"), null, false));
+    private final Node failingN2 =
+            n2.withMarks(new NodeMarks(false, null, Map.of(any.name(), "fails"), null, false, Map.of(), List.of()));
     private final ClusterState state = new ClusterState(n1, Runnable::run);
     private long now = -7;
     private final FakeHealthGate breakers = new FakeHealthGate();
@@ -209,7 +210,9 @@ class VerdictTest {
     void tasksThatTheOtherNodesLackOrFailExcludeANodeFromNoOtherTask() {
         Node older = aNode("n2", "i2").build().withTasks(NodeTasks.of(Map.of(any.name(), any.signature())));
         Map<String, String> failing = four.stream().collect(Collectors.toMap(TaskDefinition::name, task -> "fails"));
-        Node n3 = aNode("n3", "i3").build().withMarks(new NodeMarks(false, null, failing, null, false));
+        Node n3 = aNode("n3", "i3")
+                .build()
+                .withMarks(new NodeMarks(false, null, failing, null, false, Map.of(), List.of()));
         state.setMembers(List.of(n1, older, n3), OperatorCommands.NONE);
 
         four.forEach(task -> run(99, task, FAILED, 0));
@@ -378,7 +381,8 @@ class VerdictTest {
             assertThat(marksAfter(4, "it is broken").handOver()).isNull();
             assertThat(marksAfter(1, "it is broken").handOver()).contains("it is broken");
 
-            assertThat(marksAfter(rest - 1, null)).isEqualTo(new NodeMarks(false, null, Map.of(), null, true));
+            assertThat(marksAfter(rest - 1, null))
+                    .isEqualTo(new NodeMarks(false, null, Map.of(), null, true, Map.of(), List.of()));
             assertThat(marksAfter(1, null)).isEqualTo(NodeMarks.NONE);
         }
     }

@@ -8,6 +8,7 @@ import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneId;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
@@ -22,7 +23,8 @@ class PropagatedContextTest {
 
     private final ThreadLocal<Object> value = new ThreadLocal<>();
     private final ContextRegistry registry = new ContextRegistry().registerThreadLocalAccessor("value", value);
-    private final CallerContext context = new PropagatedContext(registry);
+    private final CallerContext context =
+            new PropagatedContext(registry, List.of(), PropagatedContextTest.class.getClassLoader());
 
     static Stream<Object> values() {
         return Stream.of(
@@ -57,7 +59,7 @@ class PropagatedContextTest {
     void clearRemovesTheRegisteredValues() {
         value.set("left behind");
 
-        new PropagatedContext(registry).clear();
+        new PropagatedContext(registry, List.of(), PropagatedContextTest.class.getClassLoader()).clear();
 
         assertThat(value.get()).isNull();
     }

@@ -7,7 +7,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.Membership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.commands.OperatorCommandsWatch;
 import org.hatask.internal.coordination.store.CoordinationStore;
@@ -26,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Membership} on a {@link CoordinationStore}, in which each member owns an ephemeral record: a record that the store deletes when the
+ * Manages the membership on a {@link CoordinationStore}, in which each member owns an ephemeral record: a record that the store deletes when the
  * member's session ends. This class writes the record of this node, and publishes all members and the operator commands to the
  * {@link ClusterState}. The coordination thread (the {@link Loop}) owns the state.
  *
@@ -37,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>A process never replaces the record of another process that may be alive, and instead waits until that record expires. Equal
  * addresses prove nothing, because containers on different hosts can have the same address.
  */
-public final class StoreMembership implements Membership, EphemeralRecord.RecordListener {
+public final class StoreMembership implements AutoCloseable, EphemeralRecord.RecordListener {
 
     private static final Logger log = LoggerFactory.getLogger(StoreMembership.class);
     private static final Duration LEAVE_WAIT = Duration.ofSeconds(3);
@@ -107,7 +106,10 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         });
     }
 
-    @Override
+    /**
+     * Starts to join and to watch the members, and returns immediately. Joining is retried in the background, even if the store is not
+     * reachable yet.
+     */
     public void start() {
         String ownSocket = socketSupplier.get();
         loop.execute(() -> {
@@ -175,7 +177,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
     // ---- this node's record
 
-    @Override
+    /** Updates this node's member record from the current {@link ClusterState#view()}. Returns immediately. */
     public void publishSelf() {
         loop.execute(this::writeOwnRecord);
     }
@@ -305,7 +307,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
 
     // ---- leaving
 
-    @Override
+    /** Deletes this node's member record and does not join again. Blocks for a few seconds at most. */
     public void leave() {
         CompletableFuture<Void> left = new CompletableFuture<>();
         loop.execute(() -> {
@@ -324,6 +326,7 @@ public final class StoreMembership implements Membership, EphemeralRecord.Record
         }
     }
 
+    /** Leaves the cluster if necessary and releases all resources. */
     @Override
     public void close() {
         leave();

@@ -135,7 +135,7 @@ class EligibilityTest {
 
     @Test
     void aStartingNodeLeadsOnlyIfItIsMasterAlreadyPromotedOrAlone() {
-        NodeMarks starting = new NodeMarks(true, null, Map.of(), null, false);
+        NodeMarks starting = new NodeMarks(true, null, Map.of(), null, false, Map.of(), List.of());
         Node self = N1.withMarks(starting);
         Node master = node("n9", NodeState.UP, true).withMarks(starting);
 
@@ -148,7 +148,7 @@ class EligibilityTest {
     private static Eligibility preferringOthers(Node self, List<Node> members, OperatorCommands commands) {
         return Eligibility.of(
                 new ClusterView(
-                        self.withMarks(new NodeMarks(false, "stuck", Map.of(), "stuck", true)),
+                        self.withMarks(new NodeMarks(false, "stuck", Map.of(), "stuck", true, Map.of(), List.of())),
                         members,
                         null,
                         null,

@@ -4,6 +4,7 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -265,7 +266,8 @@ public final class SimulatedNode implements MastershipListener {
 
     void preferOtherNodes(@Nullable String reason) {
         process.deliver(() -> {
-            state.updateSelf(self -> self.withMarks(new NodeMarks(false, reason, Map.of(), reason, false)));
+            state.updateSelf(
+                    self -> self.withMarks(new NodeMarks(false, reason, Map.of(), reason, false, Map.of(), List.of())));
             membership.publishSelf();
         });
     }

@@ -295,7 +295,7 @@ class StandstillDetectorTest {
 
     @Test
     void anIdleNodeThatIsUnfitDoesNotCount() {
-        Node unfit = n2.withMarks(new NodeMarks(false, "disk full", Map.of(), null, false));
+        Node unfit = n2.withMarks(new NodeMarks(false, "disk full", Map.of(), null, false, Map.of(), List.of()));
         cluster.setMembers(List.of(n1, unfit), OperatorCommands.NONE);
         submit("mail", "x", "a");
         start("x", "n1");
