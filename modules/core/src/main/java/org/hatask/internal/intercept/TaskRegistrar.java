@@ -255,14 +255,8 @@ public final class TaskRegistrar {
     }
 
     static boolean isIntercepted(Object bean) {
-        if (!(bean instanceof Advised advised)) {
-            return false;
-        }
-        for (org.springframework.aop.Advisor advisor : advised.getAdvisors()) {
-            if (advisor.getAdvice() instanceof HaTaskInterceptor) {
-                return true;
-            }
-        }
-        return false;
+        return bean instanceof Advised advised
+                && Stream.of(advised.getAdvisors())
+                        .anyMatch(advisor -> advisor.getAdvice() instanceof HaTaskInterceptor);
     }
 }

@@ -1,7 +1,6 @@
 package org.hatask.internal.link;
 
 import java.time.Duration;
-import org.hatask.internal.text.Durations;
 
 /**
  * The timeouts and limits of links, the connections between this node and other nodes (its peers). Nodes may use
@@ -33,15 +32,6 @@ public record LinkSettings(
         int maxServed,
         Duration flushTimeout) {
 
-    /** The lower bound of {@code maxMessageSize}. An error response might not fit into a smaller message. */
-    static final int MIN_MESSAGE_SIZE = 16 * 1024;
-
-    public LinkSettings {
-        requirePositive(connectTimeout, "connect-timeout");
-        requirePositive(heartbeatInterval, "heartbeat-interval");
-        requireAtLeast(MIN_MESSAGE_SIZE, maxMessageSize, "max-message-size");
-    }
-
     public static LinkSettings defaults() {
         return new LinkSettings(
                 Duration.ofSeconds(2),
@@ -67,17 +57,5 @@ public record LinkSettings(
     /** Returns the time without any data after which a link is closed. */
     Duration heartbeatTimeout() {
         return heartbeatInterval.multipliedBy(missedHeartbeats);
-    }
-
-    private static void requirePositive(Duration value, String name) {
-        if (value.isZero() || value.isNegative()) {
-            throw new IllegalArgumentException("ha.link." + name + " must be positive, not " + Durations.format(value));
-        }
-    }
-
-    private static void requireAtLeast(long min, long value, String name) {
-        if (value < min) {
-            throw new IllegalArgumentException("ha.link." + name + " must be at least " + min + ", not " + value);
-        }
     }
 }

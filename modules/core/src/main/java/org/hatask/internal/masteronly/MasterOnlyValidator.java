@@ -5,6 +5,7 @@ import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
+import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
@@ -13,6 +14,8 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.CommandLineRunner;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.GenericApplicationListener;
@@ -95,12 +98,11 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                             + " object itself.");
         }
         REASONS_BY_REFUSED_TYPE.forEach((refused, why) -> {
-            if (isOfType(type, refused)) {
+            if (Supertypes.include(type, Set.of(refused))) {
                 throw invalid(name, type, why, REMOVE_ANNOTATION_REMEDY);
             }
         });
-        if (isOfType(type, "org.springframework.boot.ApplicationRunner")
-                || isOfType(type, "org.springframework.boot.CommandLineRunner")) {
+        if (ApplicationRunner.class.isAssignableFrom(type) || CommandLineRunner.class.isAssignableFrom(type)) {
             throw invalid(
                     name, type, "is a runner, which Spring Boot calls at the startup of every node", LIFECYCLE_REMEDY);
         }
@@ -179,12 +181,6 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
                         "Declare the listener container as a bean, and mark that bean with @MasterOnly.");
             }
         });
-    }
-
-    private static boolean isOfType(Class<?> type, String name) {
-        ClassLoader loader = type.getClassLoader();
-        return ClassUtils.isPresent(name, loader)
-                && ClassUtils.resolveClassName(name, loader).isAssignableFrom(type);
     }
 
     /** Returns the exception for an invalid declaration. */

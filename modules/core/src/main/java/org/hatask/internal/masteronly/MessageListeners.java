@@ -15,6 +15,7 @@ import java.util.function.Predicate;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.StandbyException;
+import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -90,7 +91,7 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
     private synchronized void filterScanners() {
         List<BeanPostProcessor> processors = beans.getBeanPostProcessors();
         for (int i = 0; i < processors.size(); i++) {
-            if (isOneOf(SCANNERS, processors.get(i))) {
+            if (Supertypes.include(processors.get(i).getClass(), SCANNERS)) {
                 ScannerFilter filter = new ScannerFilter(processors.get(i));
                 filters.add(filter);
                 processors.set(i, filter);
@@ -100,7 +101,7 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String name) {
-        if (!isOneOf(REGISTRIES, bean)) {
+        if (!Supertypes.include(bean.getClass(), REGISTRIES)) {
             return bean;
         }
         Map<String, Lifecycle> containers = new ConcurrentHashMap<>();
@@ -157,15 +158,6 @@ public final class MessageListeners implements BeanPostProcessor, PriorityOrdere
 
     private synchronized void expectEndpointsOf(Object bean) {
         endpoints.putIfAbsent(bean, new ArrayList<>());
-    }
-
-    private static boolean isOneOf(Set<String> classNames, Object bean) {
-        for (Class<?> type = bean.getClass(); type != null; type = type.getSuperclass()) {
-            if (classNames.contains(type.getName())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

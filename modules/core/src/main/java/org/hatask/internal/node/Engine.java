@@ -385,9 +385,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         healthTimer.close();
         marks.close();
         deadline.close(transport, "the links");
-        if (memoryPort != null) {
-            memoryPort.close();
-        }
         executor.close();
         callbacks.close();
     }
