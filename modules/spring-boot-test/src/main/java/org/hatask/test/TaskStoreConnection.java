@@ -58,18 +58,18 @@ final class TaskStoreConnection implements BeanPostProcessor {
     public Object postProcessAfterInitialization(Object bean, String name) {
         if (bean instanceof JdbcTaskStore store) {
             clock.attach(store::setClockOffset);
-            return wrap(store);
+            return wrap(store, TaskStore.class);
         } else if (bean instanceof TaskManager manager) {
             clock.attach(manager::setClockOffset);
         }
         return bean;
     }
 
-    /** Returns a proxy of the store that simulates the faults of this node. */
-    private TaskStore wrap(TaskStore store) {
-        return (TaskStore) Proxy.newProxyInstance(
-                TaskStore.class.getClassLoader(),
-                new Class<?>[] {TaskStore.class},
+    /** Returns a proxy of the store, or of one of its parts, that simulates the faults of this node. */
+    private Object wrap(Object store, Class<?> type) {
+        return Proxy.newProxyInstance(
+                type.getClassLoader(),
+                new Class<?>[] {type},
                 (proxy, method, arguments) -> invoke(store, method, arguments));
     }
 
@@ -90,17 +90,12 @@ final class TaskStoreConnection implements BeanPostProcessor {
     private @Nullable Object invoke(Object store, Method method, @Nullable Object @Nullable [] arguments)
             throws Throwable {
         if (method.getName().equals("reserved")) {
-            return wrap(((TaskStore) store).reserved());
+            return wrap(((TaskStore) store).reserved(), TaskStore.class);
         }
         Class<?> type = method.getReturnType();
         if (PARTS.contains(type)) {
             Object part = method.invoke(store);
-            return part == null
-                    ? null
-                    : Proxy.newProxyInstance(
-                            type.getClassLoader(),
-                            new Class<?>[] {type},
-                            (proxy, called, values) -> invoke(part, called, values));
+            return part == null ? null : wrap(part, type);
         }
         boolean isLocal = LOCAL_METHODS.contains(method.getName());
         if (isKilled && !isLocal) {

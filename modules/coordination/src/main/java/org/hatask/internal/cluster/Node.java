@@ -135,10 +135,6 @@ public record Node(
         return with(copy -> copy.tasks = newTasks);
     }
 
-    public Node withVersion(@Nullable String newVersion) {
-        return with(copy -> copy.version = newVersion);
-    }
-
     public Node withLinks(NodeLinks newLinks) {
         return with(copy -> copy.links = newLinks);
     }
@@ -189,7 +185,7 @@ public record Node(
                 zone,
                 startedAt,
                 copy.tasks,
-                copy.version,
+                version,
                 copy.links,
                 copy.linkUri,
                 copy.labels,
@@ -205,7 +201,6 @@ public record Node(
     private final class Copy {
         private NodeState state = state();
         private @Nullable Map<String, Integer> tasks = tasks();
-        private @Nullable String version = version();
         private NodeLinks links = links();
         private @Nullable URI linkUri = linkUri();
         private Set<String> labels = labels();

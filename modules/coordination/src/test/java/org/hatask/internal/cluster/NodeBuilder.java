@@ -16,6 +16,7 @@ public final class NodeBuilder {
     private boolean acceptsTasks = true;
     private int weight = 1;
     private @Nullable String zone;
+    private @Nullable String version;
     private Instant startedAt = Instant.EPOCH;
 
     private NodeBuilder(String id, String incarnation) {
@@ -56,6 +57,11 @@ public final class NodeBuilder {
         return this;
     }
 
+    public NodeBuilder version(@Nullable String value) {
+        version = value;
+        return this;
+    }
+
     public NodeBuilder startedAt(Instant value) {
         startedAt = value;
         return this;
@@ -74,7 +80,7 @@ public final class NodeBuilder {
                 zone,
                 startedAt,
                 null,
-                null,
+                version,
                 NodeLinks.BOTH,
                 null,
                 Set.of(),

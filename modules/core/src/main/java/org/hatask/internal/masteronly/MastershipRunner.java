@@ -304,11 +304,7 @@ final class MastershipRunner {
         List<Component> stopOrder = new ArrayList<>(startOrder);
         Collections.reverse(stopOrder);
         long deadline = stopRequested.getNow(host.nanoTime().getAsLong());
-        components.stream().map(Component::run).forEach(run -> {
-            if (run != null) {
-                run.close();
-            }
-        });
+        components.stream().map(Component::run).filter(Objects::nonNull).forEach(ComponentRun::close);
         stopOrder.forEach(component ->
                 component.quiesce(Duration.ofNanos(deadline - host.nanoTime().getAsLong()), lost));
         List<Component> withoutTasks = stopOrder.stream()

@@ -240,7 +240,7 @@ class RecentEventsTest {
         now = NOON.plusSeconds(3600);
         Node next = aNode("pod-a", "c").startedAt(now).build();
         Node nextVersion =
-                aNode("pod-b", "d").startedAt(now.plusSeconds(1)).build().withVersion("2");
+                aNode("pod-b", "d").startedAt(now.plusSeconds(1)).version("2").build();
         members(n1, n2, next);
         members(n1, next);
         members(n1, next, nextVersion);

@@ -4,14 +4,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.store.AbstractCoordinationStore;
-import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.ContentsWatcher;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
-import org.hatask.internal.coordination.store.RecordQueue;
 import org.hatask.internal.coordination.store.SingleThreadLoop;
 import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.internal.coordination.store.StoreSession;
@@ -144,11 +141,6 @@ public final class MemoryStore extends AbstractCoordinationStore implements Coor
     @Override
     public LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed) {
         return watcher.localCopy(path, children, loaded, changed);
-    }
-
-    @Override
-    public CandidateQueue queue(ClusterState state, Runnable changed) {
-        return new RecordQueue(this, state, changed);
     }
 
     @Override

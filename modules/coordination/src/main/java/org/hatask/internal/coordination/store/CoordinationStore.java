@@ -91,7 +91,9 @@ public interface CoordinationStore {
      *
      * @param changed called on the loop when this node may have reached the front
      */
-    CandidateQueue queue(ClusterState state, Runnable changed);
+    default CandidateQueue queue(ClusterState state, Runnable changed) {
+        return new RecordQueue(this, state, changed);
+    }
 
     /** Returns the current problems, for display to operators. */
     CoordinationProblems problems();

@@ -40,7 +40,11 @@ class CoordinatedScheduleTest {
         assertThat(shared.restsUntil(shared.dueAt(), both)).as("due").isFalse();
         assertThat(shared.restsUntil(early, Set.of("i1"))).as("a node has left").isFalse();
         assertThat(alone.restsUntil(early, both)).as("a node has joined").isFalse();
-        assertThat(alone.declare(task, second.withVersion("2"), any -> true, now)
+        assertThat(alone.declare(
+                                task,
+                                aNode("n2", "i2").at("http://h:2").version("2").build(),
+                                any -> true,
+                                now)
                         .restsUntil(early, both))
                 .as("two versions")
                 .isFalse();

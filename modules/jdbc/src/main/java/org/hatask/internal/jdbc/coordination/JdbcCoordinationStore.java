@@ -16,15 +16,12 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import javax.sql.DataSource;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.coordination.store.AbstractCoordinationStore;
-import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.ContentsWatcher;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
-import org.hatask.internal.coordination.store.RecordQueue;
 import org.hatask.internal.coordination.store.SingleThreadLoop;
 import org.hatask.internal.coordination.store.StoreContents;
 import org.hatask.internal.coordination.store.StoreContents.ApplyResult;
@@ -638,11 +635,6 @@ public final class JdbcCoordinationStore extends AbstractCoordinationStore imple
     @Override
     public LocalCopy localCopy(String path, boolean below, Runnable filled, Runnable changed) {
         return watcher.localCopy(path, below, filled, changed);
-    }
-
-    @Override
-    public CandidateQueue queue(ClusterState state, Runnable changed) {
-        return new RecordQueue(this, state, changed);
     }
 
     @Override

@@ -15,12 +15,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.Loop;
-import org.hatask.internal.coordination.store.RecordQueue;
 import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse;
@@ -359,11 +356,6 @@ public final class SimulatedClient implements CoordinationStore, SimulatedConnec
         SimulatedCopy copy = new SimulatedCopy(path, below, filled, changed);
         copies.add(copy);
         return copy;
-    }
-
-    @Override
-    public CandidateQueue queue(ClusterState state, Runnable changed) {
-        return new RecordQueue(this, state, changed);
     }
 
     @Override

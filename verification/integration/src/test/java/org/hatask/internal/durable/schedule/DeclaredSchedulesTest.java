@@ -110,7 +110,10 @@ class DeclaredSchedulesTest {
 
     private Node member(String version) {
         started++;
-        return aNode("n" + started, "i" + started).at("http://h:1").build().withVersion(version);
+        return aNode("n" + started, "i" + started)
+                .at("http://h:1")
+                .version(version)
+                .build();
     }
 
     private TestScheduler start(String version, String... methods) {
