@@ -86,10 +86,6 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
         this.paths = store.paths();
         this.state = state;
         String id = state.view().self().id();
-        if (id.isBlank() || id.contains("/") || id.equals(".") || id.equals("..")) {
-            throw new IllegalArgumentException(
-                    "ha.node.id is '" + id + "': the id must not be empty, '.' or '..', and must not contain a slash");
-        }
         this.memberCache = new RecordCache(store, paths.members(), true, this::recomputeSoon);
         this.commandsWatch = new OperatorCommandsWatch(store, this::recomputeSoon);
         this.ownRecord = new EphemeralRecord(store, paths.member(id), this);

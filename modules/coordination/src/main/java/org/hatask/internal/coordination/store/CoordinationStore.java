@@ -87,7 +87,7 @@ public interface CoordinationStore {
     LocalCopy localCopy(String path, boolean children, Runnable loaded, Runnable changed);
 
     /**
-     * Creates the queue of candidates.
+     * Creates the queue of candidates, by default from ephemeral records.
      *
      * @param changed called on the loop when this node may have reached the front
      */
