@@ -5,7 +5,7 @@
     </encoder>
   </appender>
   <!-- Suppresses the warning that the embedded ZooKeeper server is for development only. -->
-  <logger name="org.hatask.internal.autoconfigure.CoordinationServer" level="ERROR"/>
+  <logger name="org.hatask.internal.autoconfigure.store.CoordinationServer" level="ERROR"/>
   <!-- Suppresses the connection warnings of the benchmarks' own ZooKeeper server. -->
   <logger name="org.apache.zookeeper.server.ServerCnxnFactory" level="ERROR"/>
   <!-- Suppresses the warnings about slow job filters, which appear whenever the processors are saturated. -->

@@ -40,7 +40,12 @@ class ApiTest {
     static void listTheApi() throws Exception {
         api.add("# The public API. To update this file, run: " + UPDATE);
         for (PublishedSource source : PublishedSource.all()) {
-            if (source.isApi()) {
+            if (source.isInAutoConfigurationPackage()) {
+                // Only the name is API. The classes for Spring Boot 3 cannot be loaded here.
+                if (Files.readString(source.file()).contains("\npublic ")) {
+                    api.addAll(List.of("", "auto-configuration " + source.typeName()));
+                }
+            } else if (source.isApi()) {
                 list(Class.forName(source.typeName(), false, ApiTest.class.getClassLoader()));
             }
         }

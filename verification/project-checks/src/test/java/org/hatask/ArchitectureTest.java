@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.methods;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,12 +24,14 @@ import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Checks the rules that the Maven modules cannot enforce: the order of packages in a module, and the use of optional libraries. */
 @AnalyzeClasses(packages = "org.hatask", importOptions = ArchitectureTest.Published.class)
 class ArchitectureTest {
 
     private static final String INTERNAL = "org.hatask.internal.";
+    private static final String AUTOCONFIGURE = "org.hatask.autoconfigure";
 
     /** Leaves out tests and test support. */
     static final class Published implements ImportOption {
@@ -99,7 +102,7 @@ class ArchitectureTest {
                     "durable.schedule",
                     "jdbc.coordination",
                     "zookeeper",
-                    "autoconfigure"),
+                    "autoconfigure.."),
             INTERNAL + "coordination..");
 
     /** The one exception is that the task store hands out the stores of batches and schedules, which share its connections. */
@@ -184,18 +187,37 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule onlyMetricsAndTracingUseMicrometer =
-            onlyUsedBy(List.of("autoconfigure", "metrics", "tracing"), "io.micrometer..");
+            onlyUsedBy(List.of("autoconfigure..", "metrics", "tracing"), "io.micrometer..");
 
     @ArchTest
     static final ArchRule onlyTheConsoleAndTheUserContextUseSpringSecurity =
-            onlyUsedBy(List.of("console", "context", "autoconfigure"), "org.springframework.security..");
+            onlyUsedBy(List.of("console", "context", "autoconfigure.."), "org.springframework.security..");
 
     @ArchTest
     static final ArchRule onlyTheAutoConfigurationHasConfigurationClasses = noClasses()
             .that()
-            .resideOutsideOfPackages(INTERNAL + "autoconfigure", INTERNAL + "boot4")
+            .resideOutsideOfPackage(AUTOCONFIGURE + "..")
             .should()
             .beAnnotatedWith("org.springframework.context.annotation.Configuration");
+
+    /** {@code ShutdownDeadline} and the exclusion from lazy initialization recognize the engine's beans by this package. */
+    @ArchTest
+    static final ArchRule beanMethodsArePackagePrivateAndInTheAutoConfiguration = methods()
+            .that()
+            .areAnnotatedWith("org.springframework.context.annotation.Bean")
+            .should()
+            .bePackagePrivate()
+            .andShould()
+            .beDeclaredInClassesThat()
+            .resideInAnyPackage(AUTOCONFIGURE, AUTOCONFIGURE + ".boot4");
+
+    @ArchTest
+    static final ArchRule noInternalClassUsesAnAutoConfiguration = noClasses()
+            .that()
+            .resideInAPackage(INTERNAL + ".")
+            .should()
+            .dependOnClassesThat()
+            .resideInAPackage(AUTOCONFIGURE + "..");
 
     @ArchTest
     static final ArchRule theApiUsesOnlyTheJdkAndAnnotations = classes()
@@ -238,13 +260,15 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule noClassSleeps = noClasses().should().callMethod(Thread.class, "sleep", long.class);
 
-    /** Of the internal packages, allows only the given ones to depend on the packages {@code used}. */
+    /** Of the internal packages and the auto-configurations, allows only the given ones to depend on the packages {@code used}. */
     private static ArchRule onlyUsedBy(List<String> users, String... used) {
         return noClasses()
                 .that()
-                .resideInAPackage(INTERNAL + ".")
+                .resideInAnyPackage(INTERNAL + ".", AUTOCONFIGURE + "..")
                 .and()
-                .resideOutsideOfPackages(users.stream().map(INTERNAL::concat).toArray(String[]::new))
+                .resideOutsideOfPackages(users.stream()
+                        .flatMap(user -> Stream.of(INTERNAL + user, "org.hatask." + user))
+                        .toArray(String[]::new))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(used);

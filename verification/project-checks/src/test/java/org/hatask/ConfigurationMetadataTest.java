@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.hatask.internal.autoconfigure.HaProperties;
+import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.support.Documentation;
 import org.hatask.support.metrics.Documented;
 import org.junit.jupiter.api.BeforeAll;

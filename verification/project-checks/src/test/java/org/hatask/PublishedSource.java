@@ -41,7 +41,12 @@ record PublishedSource(Path file, String typeName) {
         return sources;
     }
 
+    boolean isInAutoConfigurationPackage() {
+        return typeName.startsWith("org.hatask.autoconfigure.");
+    }
+
     boolean isApi() {
-        return API_PACKAGES.contains(typeName.substring(0, Math.max(0, typeName.lastIndexOf('.'))));
+        return isInAutoConfigurationPackage()
+                || API_PACKAGES.contains(typeName.substring(0, Math.max(0, typeName.lastIndexOf('.'))));
     }
 }

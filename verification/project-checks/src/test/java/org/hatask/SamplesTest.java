@@ -26,7 +26,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
-import org.hatask.internal.autoconfigure.HaProperties;
+import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.support.Documentation;
 import org.hatask.support.Documentation.Sample;
 import org.junit.jupiter.api.BeforeEach;

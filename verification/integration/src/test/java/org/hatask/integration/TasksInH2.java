@@ -4,8 +4,8 @@ import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
-import org.hatask.internal.autoconfigure.HaEndpointAutoConfiguration;
-import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
+import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.test.context.TestPropertySource;
 

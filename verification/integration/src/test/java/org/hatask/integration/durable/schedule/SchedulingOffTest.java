@@ -3,8 +3,8 @@ package org.hatask.integration.durable.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.hatask.HaTask;
+import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.EngineAlone;
-import org.hatask.internal.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;

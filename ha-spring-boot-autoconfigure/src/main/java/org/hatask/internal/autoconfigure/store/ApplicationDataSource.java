@@ -1,0 +1,83 @@
+package org.hatask.internal.autoconfigure.store;
+
+import java.util.Arrays;
+import java.util.List;
+import javax.sql.DataSource;
+import org.hatask.HaException;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+
+/** The application's data source that holds the tables of HA Task. */
+record ApplicationDataSource(String name, ConfigurableListableBeanFactory beans) {
+
+    /** The property that names the data source of both stores. */
+    static final String SHARED = "ha.jdbc.data-source";
+
+    /**
+     * Finds the data source.
+     *
+     * @param typeProperty the property that selects the store, for error messages
+     * @param nameProperty the property that names the data source, for error messages
+     * @param configuredName the bean name, or null for the only or {@code @Primary} data source
+     * @throws NoDataSourceException if the data source is missing or ambiguous
+     */
+    static ApplicationDataSource find(
+            String typeProperty,
+            String nameProperty,
+            @Nullable String configuredName,
+            ConfigurableListableBeanFactory beans) {
+        return new ApplicationDataSource(name(typeProperty, nameProperty, configuredName, beans), beans);
+    }
+
+    private static String name(
+            String typeProperty,
+            String nameProperty,
+            @Nullable String configuredName,
+            ConfigurableListableBeanFactory beans) {
+        List<String> names = Arrays.asList(beans.getBeanNamesForType(DataSource.class));
+        if (configuredName != null && names.contains(configuredName)) {
+            return configuredName;
+        }
+        if (configuredName != null) {
+            throw new NoDataSourceException(
+                    nameProperty + " is '" + configuredName + "', but there is no data source of this name.",
+                    names.isEmpty()
+                            ? "Define a DataSource bean with this name."
+                            : "Use one of these: " + String.join(", ", names) + ".");
+        }
+        if (names.isEmpty()) {
+            throw new NoDataSourceException(
+                    typeProperty + " is jdbc, but the application has no data source.",
+                    "Set spring.datasource.url and add the driver of your database, or set another " + typeProperty
+                            + ".");
+        }
+        DataSource uniqueDataSource = beans.getBeanProvider(DataSource.class).getIfUnique();
+        return names.stream()
+                .filter(name -> beans.getBean(name) == uniqueDataSource)
+                .findFirst()
+                .orElseThrow(() -> new NoDataSourceException(
+                        typeProperty
+                                + " is jdbc, and the application has several data sources, none of which is primary.",
+                        "Set " + nameProperty + " to one of these: " + String.join(", ", names) + "."));
+    }
+
+    DataSource dataSource() {
+        return beans.getBean(name, DataSource.class);
+    }
+
+    /**
+     * Makes Spring close the data source after the given bean. Spring cannot detect a dependency that is looked up by
+     * name.
+     */
+    void registerDependent(String bean) {
+        beans.registerDependentBean(name, bean);
+    }
+
+    /** Thrown at startup if the data source or Spring JDBC is missing. */
+    static final class NoDataSourceException extends HaException {
+
+        NoDataSourceException(String problem, String remedy) {
+            super(problem, remedy, null);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+package org.hatask.internal.autoconfigure.store;
+
+import java.lang.reflect.Method;
+import org.hatask.HaTask;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.DurableEventListener;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.internal.intercept.HaTaskBeanPostProcessor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.event.EventListenerFactory;
+import org.springframework.core.Ordered;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationAwareOrderComparator;
+import org.springframework.transaction.event.TransactionPhase;
+import org.springframework.transaction.event.TransactionalEventListener;
+import org.springframework.util.function.SingletonSupplier;
+
+/** Creates a {@link DurableEventListener} for each event listener that is a durable task. Needs spring-tx. */
+public final class DurableListenerFactory implements EventListenerFactory, Ordered {
+
+    private final ListableBeanFactory beans;
+
+    public DurableListenerFactory(ListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    @Override
+    public int getOrder() {
+        return HIGHEST_PRECEDENCE;
+    }
+
+    /** Accepts every task. The delivery can be configured by task name, which depends on the name of the bean. */
+    @Override
+    public boolean supportsMethod(Method method) {
+        return AnnotatedElementUtils.hasAnnotation(method, HaTask.class);
+    }
+
+    @Override
+    public ApplicationListener<?> createApplicationListener(String beanName, Class<?> type, Method method) {
+        Method declared = AopUtils.getMostSpecificMethod(method, type);
+        TaskDefinition task = beans.getBean(HaTaskBeanPostProcessor.class)
+                .definitions(beanName, type)
+                .get(declared);
+        TransactionalEventListener annotation =
+                AnnotatedElementUtils.findMergedAnnotation(declared, TransactionalEventListener.class);
+        TransactionPhase phase = annotation == null ? null : annotation.phase();
+        // A task for a rollback cannot be stored in the transaction, so Spring's listener is right for that phase.
+        if (task == null || !task.isDurable() || phase == TransactionPhase.AFTER_ROLLBACK) {
+            return nextFactory(declared).createApplicationListener(beanName, type, method);
+        }
+        return new DurableEventListener(
+                task, type, method, phase, SingletonSupplier.of(() -> beans.getBean(TaskManager.class)));
+    }
+
+    private EventListenerFactory nextFactory(Method method) {
+        return beans.getBeansOfType(EventListenerFactory.class, false, false).values().stream()
+                .filter(factory -> factory != this && factory.supportsMethod(method))
+                .min(AnnotationAwareOrderComparator.INSTANCE)
+                .orElseThrow();
+    }
+}

@@ -1,0 +1,118 @@
+package org.hatask.internal.autoconfigure.store;
+
+import java.nio.file.Path;
+import java.util.UUID;
+import org.hatask.internal.autoconfigure.properties.CoordinationProperties;
+import org.hatask.internal.autoconfigure.properties.HaProperties;
+import org.hatask.internal.autoconfigure.properties.TaskStoreProperties;
+import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
+import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
+import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
+import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
+import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.internal.node.EmbeddedServer;
+import org.hatask.internal.node.NodeIdentity;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.context.ConfigurableApplicationContext;
+
+/** Creates the coordination store and the task store in the application's database. */
+public final class JdbcStores {
+
+    public static final String TASK_STORE_BEAN = "haTaskStore";
+
+    private final HaProperties properties;
+    private final ConfigurableApplicationContext context;
+    private final CloudCheck cloud;
+
+    public JdbcStores(HaProperties properties, ConfigurableApplicationContext context) {
+        this.properties = properties;
+        this.context = context;
+        this.cloud = new CloudCheck(properties, context.getEnvironment());
+    }
+
+    /** Returns the bean, or fails with a message about the property that has selected JDBC. */
+    public static JdbcStores require(String property, BeanFactory beans) {
+        JdbcStores stores = beans.getBeanProvider(JdbcStores.class).getIfAvailable();
+        if (stores == null) {
+            throw new ApplicationDataSource.NoDataSourceException(
+                    property + " is jdbc, but Spring JDBC is not on the class path.",
+                    "Add spring-boot-starter-jdbc (or spring-boot-starter-data-jpa) and the driver of your database, or set"
+                            + " another " + property + ".");
+        }
+        return stores;
+    }
+
+    public ClusterAccess coordination(String cluster) {
+        CoordinationProperties settings = properties.coordination();
+        ApplicationDataSource source = ApplicationDataSource.find(
+                "ha.coordination.type",
+                ApplicationDataSource.SHARED,
+                properties.jdbc().dataSource(),
+                context.getBeanFactory());
+        source.registerDependent("haClusterAccess");
+        DatabaseAddress database = DatabaseAddress.of(source.dataSource());
+        cloud.requireShared(database, "every instance would be the master of its own cluster");
+        Path directory = Path.of(context.getEnvironment().getRequiredProperty("user.home"), ".ha-task");
+        CoordinationEndpoint endpoint =
+                cloud.external(database.endpoint(properties.security().key() != null, directory));
+        NodeIdentity identity = new NodeIdentity(properties.ownNode(), endpoint, context);
+        ClusterKeys keys = ClusterKeyLookup.find(properties, endpoint, EmbeddedServer.willListen(context));
+        JdbcCoordinationStore store = JdbcCoordinationStore.create(
+                source.dataSource(),
+                new JdbcCoordinationSettings(
+                        cluster,
+                        identity.id(),
+                        source.name(),
+                        endpoint.address(),
+                        properties.jdbc().tablePrefix(),
+                        settings.sessionTimeout(),
+                        properties.jdbc().createsTables()));
+        return new ClusterAccess(cluster, identity, keys, store, store, null, null);
+    }
+
+    public TaskStore tasks() {
+        TaskStoreProperties settings = properties.taskStore();
+        ApplicationDataSource source = settings.dataSource() != null
+                ? ApplicationDataSource.find(
+                        "ha.task-store.type",
+                        "ha.task-store.data-source",
+                        settings.dataSource(),
+                        context.getBeanFactory())
+                : ApplicationDataSource.find(
+                        "ha.task-store.type",
+                        ApplicationDataSource.SHARED,
+                        properties.jdbc().dataSource(),
+                        context.getBeanFactory());
+        source.registerDependent(TASK_STORE_BEAN);
+        DatabaseAddress.configured(source.dataSource())
+                .ifPresent(
+                        database -> cloud.requireShared(database, "durable tasks would be lost with their instance"));
+        return new JdbcTaskStore(
+                source.dataSource(),
+                new JdbcStoreSettings(
+                        source.name(),
+                        properties.jdbc().tablePrefix(),
+                        storedClusterName(),
+                        settings.maxCharacters(),
+                        settings.statementTimeout(),
+                        properties.jdbc().createsTables(),
+                        properties.taskEncryption()));
+    }
+
+    /**
+     * Returns the cluster name in the rows of this node. A standalone node is its own master, so it must not claim the
+     * tasks of the real cluster. Spring keeps the contexts of earlier tests running, so each of them needs another name.
+     */
+    private String storedClusterName() {
+        String name = ClusterName.of(properties, context);
+        if (!properties.standalone()) {
+            return name;
+        }
+        return name
+                + (TestSupport.isSpringBootTest(context.getEnvironment())
+                        ? ":test-" + UUID.randomUUID()
+                        : ":standalone");
+    }
+}

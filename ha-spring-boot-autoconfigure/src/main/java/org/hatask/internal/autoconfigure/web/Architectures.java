@@ -1,0 +1,36 @@
+package org.hatask.internal.autoconfigure.web;
+
+import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.autoconfigure.properties.ElectionProperties.ElectionMode;
+import org.hatask.internal.autoconfigure.properties.HaProperties;
+
+/** Describes the configured topology and election in sentences, for the operators who read {@code /actuator/ha}. */
+public final class Architectures {
+
+    private Architectures() {}
+
+    public static HaReport.Architecture of(HaProperties properties) {
+        HaProperties.Topology topology = properties.topology();
+        boolean primaryBackup = topology == HaProperties.Topology.PRIMARY_BACKUP;
+        boolean manualElection = properties.strategy() == ElectionMode.MANUAL;
+        String executes = switch (topology) {
+            case CLUSTER ->
+                "MASTER tasks run on the elected master, WORKER tasks on the other nodes, ANY tasks on "
+                        + "every healthy node";
+            case MASTER_SLAVE -> "MASTER tasks run on the master, WORKER tasks on the slaves, ANY tasks on all nodes";
+            case PRIMARY_BACKUP -> "the primary executes every task; the backups refuse tasks and traffic";
+        };
+        String whenTheMasterFails = !manualElection
+                ? "another node is elected; calls of MASTER tasks wait meanwhile"
+                : primaryBackup
+                        ? "calls fail until the primary is back or an operator promotes a backup"
+                        : "MASTER tasks fail until the master is back or an operator promotes another node; all "
+                                + "other tasks continue";
+        return new HaReport.Architecture(
+                HaProperties.name(topology),
+                primaryBackup ? HaProperties.name(properties.standby()) : null,
+                HaProperties.name(properties.strategy()),
+                executes,
+                whenTheMasterFails);
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * The auto-configurations that only Spring Boot 4 uses. They adapt the types that Spring Boot 3 and 4 have in different
+ * packages. Only the names of the classes are API.
+ */
+@NullMarked
+package org.hatask.autoconfigure.boot4;
+
+import org.jspecify.annotations.NullMarked;
