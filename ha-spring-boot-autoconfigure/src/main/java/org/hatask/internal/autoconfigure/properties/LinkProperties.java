@@ -56,19 +56,7 @@ public record LinkProperties(
     }
 
     LinkSettings settings() {
-        LinkSettings defaults = LinkSettings.defaults();
-        int maxMessage = Math.toIntExact(maxMessageSize.toBytes());
-        return new LinkSettings(
-                connectTimeout,
-                heartbeatInterval,
-                defaults.missedHeartbeats(),
-                maxMessage,
-                Math.max(defaults.sendQueueSize(), maxMessage),
-                LinkSettings.defaultMaxWaiting(maxMessage),
-                defaults.departedIdle(),
-                defaults.maxHandshakes(),
-                defaults.maxServed(),
-                defaults.flushTimeout());
+        return LinkSettings.of(connectTimeout, heartbeatInterval, Math.toIntExact(maxMessageSize.toBytes()));
     }
 
     /**

@@ -32,18 +32,19 @@ public record LinkSettings(
         int maxServed,
         Duration flushTimeout) {
 
-    public static LinkSettings defaults() {
+    /** Combines the values of {@code ha.link} with those that cannot be configured. */
+    public static LinkSettings of(Duration connectTimeout, Duration heartbeatInterval, int maxMessageSize) {
         return new LinkSettings(
-                Duration.ofSeconds(2),
-                Duration.ofSeconds(1),
-                3,
-                16 * 1024 * 1024,
-                16 * 1024 * 1024,
-                defaultMaxWaiting(16 * 1024 * 1024),
-                Duration.ofSeconds(10),
-                256,
-                16 * 1024,
-                Duration.ofSeconds(1));
+                connectTimeout,
+                heartbeatInterval,
+                /* missedHeartbeats= */ 3,
+                maxMessageSize,
+                /* sendQueueSize= */ Math.max(16 * 1024 * 1024, maxMessageSize),
+                defaultMaxWaiting(maxMessageSize),
+                /* departedIdle= */ Duration.ofSeconds(10),
+                /* maxHandshakes= */ 256,
+                /* maxServed= */ 16 * 1024,
+                /* flushTimeout= */ Duration.ofSeconds(1));
     }
 
     /**
