@@ -127,6 +127,7 @@ CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id
 CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
+    changed_at       TIMESTAMP(3) WITH TIME ZONE, -- when the task last changed the content
     content          CLOB NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
@@ -137,6 +138,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
 CREATE TABLE IF NOT EXISTS ha_task_progress (
     cluster          VARCHAR NOT NULL,
     id               VARCHAR NOT NULL PRIMARY KEY,
+    changed_at       TIMESTAMP(3) WITH TIME ZONE, -- when the task last changed the content
     content          CLOB NOT NULL
 );
 

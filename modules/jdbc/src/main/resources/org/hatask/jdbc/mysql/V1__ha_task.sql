@@ -130,6 +130,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
 CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    changed_at       DATETIME(3), -- when the task last changed the content
     content          LONGTEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
@@ -140,6 +141,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
 CREATE TABLE IF NOT EXISTS ha_task_progress (
     cluster          VARCHAR(255) CHARACTER SET ascii COLLATE ascii_bin NOT NULL,
     id               VARCHAR(100) NOT NULL PRIMARY KEY,
+    changed_at       DATETIME(3), -- when the task last changed the content
     content          LONGTEXT NOT NULL
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 

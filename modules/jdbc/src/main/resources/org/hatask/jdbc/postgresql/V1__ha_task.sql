@@ -139,6 +139,7 @@ CREATE INDEX IF NOT EXISTS ha_task_history_in_batch ON ha_task_history (batch_id
 CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    changed_at       TIMESTAMPTZ(3), -- when the task last changed the content
     content          TEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
@@ -149,6 +150,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
 CREATE TABLE IF NOT EXISTS ha_task_progress (
     cluster          TEXT COLLATE "C" NOT NULL,
     id               TEXT COLLATE "C" NOT NULL PRIMARY KEY,
+    changed_at       TIMESTAMPTZ(3), -- when the task last changed the content
     content          TEXT NOT NULL
 );
 

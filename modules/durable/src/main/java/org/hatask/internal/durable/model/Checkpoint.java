@@ -216,11 +216,8 @@ public final class Checkpoint {
         return children;
     }
 
-    public JournalStore.Entry toEntry(TaskRecord task) {
-        return new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text(), children);
-    }
-
-    private String text() {
+    /** Returns the text to store. */
+    public String text() {
         if (steps.isEmpty() && value != null) {
             return value;
         }

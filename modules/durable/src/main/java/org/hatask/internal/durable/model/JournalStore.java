@@ -1,9 +1,11 @@
 package org.hatask.internal.durable.model;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +25,15 @@ public interface JournalStore {
      *
      * @param task the record of the claim
      * @param children how many children the task had submitted before a checkpoint
+     * @param unchangedMillis for a checkpoint that is written again, how long ago the attempt first wrote it; otherwise 0. The store
+     *     cannot compare encrypted texts
      */
-    record Entry(TaskRecord task, Kind kind, String text, int children) {}
+    record Entry(TaskRecord task, Kind kind, String text, int children, long unchangedMillis) {
+
+        public Entry(TaskRecord task, Kind kind, String text, int children) {
+            this(task, kind, text, children, 0);
+        }
+    }
 
     /** Returns whether the store accepts a checkpoint of this size. */
     boolean fits(String checkpoint);
@@ -52,6 +61,9 @@ public interface JournalStore {
 
     /** Returns the tasks, with the latest progress in those that are running. */
     List<TaskRecord> withProgress(List<TaskRecord> tasks);
+
+    /** Returns the ids of those tasks whose progress or checkpoint has changed after this time. */
+    Set<String> changedAfter(List<String> taskIds, Instant time);
 
     /** Waits until the database has ended a transaction of the task whose commit got no response. */
     void awaitCommit(TaskRecord task);

@@ -110,7 +110,7 @@ final class AttemptCommit {
                     null);
         }
         if (checkpoint != null) {
-            checkpointNo = transaction.saveCheckpoint(checkpoint.toEntry(claim.record()));
+            checkpointNo = transaction.saveCheckpoint(attempt.toEntry(checkpoint));
             if (checkpointNo <= claim.checkpointNo()) {
                 throw new TaskStoreException(
                         "The transaction of task " + claim.record()

@@ -8,6 +8,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -15,6 +16,7 @@ import java.util.function.Supplier;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
+import org.hatask.internal.durable.model.JournalStore.Entry;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.execute.DatabaseOutages;
@@ -54,6 +56,11 @@ public final class AttemptTransactions implements TransactionHook {
 
     /** Held from reading the committed checkpoint until its replacement has committed or failed. Taken before the lock of the row. */
     private final ReentrantLock replacing = new ReentrantLock();
+
+    /** The text of the last checkpoint that this attempt has written. Guarded by {@link #replacing}, like the time of its first write. */
+    private String lastText = "";
+
+    private long changedNanos;
 
     /** Supplies the committed checkpoint, and reads and parses it only once. */
     private volatile Supplier<Checkpoint> stored;
@@ -308,7 +315,7 @@ public final class AttemptTransactions implements TransactionHook {
     void storeNow(List<Change> changes) {
         Checkpoint checkpoint = lockAndMerge(changes);
         try {
-            recorder.writeNow(checkpoint.toEntry(claim.record()));
+            recorder.writeNow(toEntry(checkpoint));
             onStored(checkpoint, changes);
         } finally {
             unlockCheckpoint();
@@ -324,6 +331,18 @@ public final class AttemptTransactions implements TransactionHook {
             replacing.unlock();
             throw e;
         }
+    }
+
+    /** Returns the entry to write for a result of {@link #lockAndMerge}. */
+    Entry toEntry(Checkpoint checkpoint) {
+        String text = checkpoint.text();
+        long now = System.nanoTime();
+        if (!text.equals(lastText)) {
+            lastText = text;
+            changedNanos = now;
+        }
+        long unchangedMillis = TimeUnit.NANOSECONDS.toMillis(now - changedNanos);
+        return new Entry(claim.record(), JournalStore.Kind.CHECKPOINT, text, checkpoint.children(), unchangedMillis);
     }
 
     void unlockCheckpoint() {

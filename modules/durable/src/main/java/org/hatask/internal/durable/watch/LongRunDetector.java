@@ -43,7 +43,6 @@ public final class LongRunDetector {
     private final TaskStore store;
     private final TaskRegistry registry;
     private final Function<TaskRecord, List<Duration>> earlierRuns;
-    private final ProgressTracker progress;
     private volatile List<LongRun> longRuns = List.of();
 
     /** The end of the previous page; null if that was the last page. */
@@ -62,7 +61,6 @@ public final class LongRunDetector {
         this.earlierRuns = earlierRuns;
         this.store = store;
         this.registry = registry;
-        progress = new ProgressTracker(store.journal());
     }
 
     /** Returns the result of the last check, at most one run for each task. */
@@ -73,6 +71,7 @@ public final class LongRunDetector {
     public void check() {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
+        List<String> withoutSlowAfter = new ArrayList<>();
         Map<String, List<TaskRecord>> historyByName = new HashMap<>();
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
@@ -80,16 +79,17 @@ public final class LongRunDetector {
                 Duration expected = isBelowMinimum
                         ? threshold(task, List.of(), List.of())
                         : threshold(task, history(run, historyByName), earlierRuns.apply(run));
-                boolean isStrict = !task.runLimits().slowAfter().equals(TaskDefinition.NO_LIMIT);
-                if (run.startedAt().plus(expected).isBefore(now) && (isStrict || !progress.isAdvancing(run, now))) {
+                if (run.startedAt().plus(expected).isBefore(now)) {
                     runs.add(new LongRun(
                             run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
+                    if (task.runLimits().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+                        withoutSlowAfter.add(run.id());
+                    }
                 }
             });
         }
-        if (pageEnd == null) {
-            progress.endRound();
-        }
+        Set<String> advancing = store.journal().changedAfter(withoutSlowAfter, now.minus(Standstill.PATIENCE));
+        runs.removeIf(run -> advancing.contains(run.id()));
         longRuns = oldestOfEachTask(runs);
     }
 

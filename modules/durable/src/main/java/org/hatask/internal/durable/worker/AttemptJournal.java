@@ -223,11 +223,9 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     void requireRoomFor(Change change) {
-        String text = transactions
-                .latestCheckpoint()
-                .with(List.of(change), record())
-                .toEntry(claimed.record())
-                .text();
+        String text =
+                transactions.latestCheckpoint().with(List.of(change), record()).text();
+
         if (!store.fits(text)) {
             throw new TaskStoreException(
                     "The checkpoint of task " + claimed + " is too large for the task store: " + text.length()

@@ -72,7 +72,7 @@ public final class ClaimedTask implements Claim {
 
     // Guarded by this object's monitor.
     private @Nullable String progress;
-    private @Nullable String unwrittenProgress;
+    private @Nullable String writtenProgress;
     private boolean writingProgress;
     private long nextProgressNanos;
     private long checkpointNo;
@@ -262,17 +262,19 @@ public final class ClaimedTask implements Claim {
         progress = text != null && text.length() > TaskRecord.MAX_PROGRESS
                 ? text.substring(0, TaskRecord.MAX_PROGRESS)
                 : text;
-        unwrittenProgress = progress;
     }
 
-    /** Returns the progress to write now, or null. Allows one write at a time, so that writes do not pile up in a store outage. */
+    /** Returns a changed progress to write now, or null. Allows one write at a time, so that writes do not pile up in a store outage. */
     synchronized @Nullable String startProgressWrite(long nowNanos) {
-        if (unwrittenProgress == null || writingProgress || nowNanos - nextProgressNanos < 0) {
+        if (progress == null
+                || progress.equals(writtenProgress)
+                || writingProgress
+                || nowNanos - nextProgressNanos < 0) {
             return null;
         }
         writingProgress = true;
         nextProgressNanos = nowNanos + PROGRESS_INTERVAL.toNanos();
-        unwrittenProgress = null;
+        writtenProgress = progress;
         return progress;
     }
 

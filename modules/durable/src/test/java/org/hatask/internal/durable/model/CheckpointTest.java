@@ -22,7 +22,8 @@ class CheckpointTest {
         task = task.claimedBy(new Lease("w.1", "n1"), NOW, 0, NodeLoss.RERUN);
         for (int i = 0; i < newSteps; i++) {
             Checkpoint.Change step = new Checkpoint.Change(task.attempt() + "/" + i, "[]", new Checkpoint.Range(0, 0));
-            checkpoint = new Checkpoint(checkpoint.with(List.of(step), task).toEntry(task));
+            String text = checkpoint.with(List.of(step), task).text();
+            checkpoint = new Checkpoint(new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 0));
         }
     }
 

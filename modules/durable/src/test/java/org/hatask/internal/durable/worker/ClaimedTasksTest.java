@@ -32,6 +32,19 @@ class ClaimedTasksTest {
     }
 
     @Test
+    void theSameProgressIsNotWrittenAgain() {
+        long later = Duration.ofMinutes(1).toNanos();
+        first.setProgress("half");
+        assertThat(first.startProgressWrite(0)).isEqualTo("half");
+        first.finishProgressWrite();
+
+        first.setProgress("half");
+        assertThat(first.startProgressWrite(later)).isNull();
+        first.setProgress("all");
+        assertThat(first.startProgressWrite(later)).isEqualTo("all");
+    }
+
+    @Test
     void ownSlotsAreExactAndLeaveTheSharedSlotsFree() {
         ClaimedTasks node = new ClaimedTasks(4, name -> true, name -> null, Map.of("mail", 20), id -> false);
         for (int i = 0; i < 20; i++) {

@@ -78,23 +78,23 @@ final class PostgreSqlWrites implements WriteStrategy {
     private static final String WITH_HELD_ENTRIES = """
             WITH held AS (
                 SELECT s.* FROM unnest((SELECT CAST(:ids AS text[])), (SELECT CAST(:claims AS int8[])), (SELECT CAST(:nodes AS text[])),
-                                       (SELECT CAST(:contents AS text[])), (SELECT CAST(:children AS int4[])))
-                                s (id, claim_no, node, content, children), LATERAL (
+                                       (SELECT CAST(:contents AS text[])), (SELECT CAST(:children AS int4[])), (SELECT CAST(:ages AS int8[])))
+                                s (id, claim_no, node, content, children, age), LATERAL (
                     SELECT FROM {tasks}
                     WHERE id = s.id AND CASE WHEN claim_no = s.claim_no AND last_node_id = s.node
                         AND state = 'RUNNING' THEN TRUE ELSE FALSE END LIMIT 1 %s) t)
             """;
 
     private static final String SAVE_CHECKPOINTS = WITH_HELD_ENTRIES.formatted("FOR UPDATE SKIP LOCKED") + """
-            INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key)
-            SELECT {cluster}, id, content, children, :encryption_key FROM held
-            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content, children = EXCLUDED.children, encryption_key = EXCLUDED.encryption_key
-            RETURNING id
+            INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key, changed_at)
+            SELECT {cluster}, id, content, children, :encryption_key, {now} - age * INTERVAL '1 millisecond' FROM held
+            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content, children = EXCLUDED.children, encryption_key = EXCLUDED.encryption_key,
+                changed_at = EXCLUDED.changed_at RETURNING id
             """;
 
     private static final String SAVE_PROGRESS = WITH_HELD_ENTRIES.formatted("") + """
-            INSERT INTO {progress} (cluster, id, content) SELECT {cluster}, id, content FROM held
-            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content RETURNING id
+            INSERT INTO {progress} (cluster, id, content, changed_at) SELECT {cluster}, id, content, {now} FROM held
+            ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content, changed_at = EXCLUDED.changed_at RETURNING id
             """;
 
     /** A separate read would make SERIALIZABLE transactions conflict. */
@@ -127,15 +127,20 @@ final class PostgreSqlWrites implements WriteStrategy {
         List<TaskRecord> tasks = entries.stream().map(Entry::task).toList();
         List<Map<String, ?>> rows = entries.stream().map(toRow).toList();
         Map<String, ?> parameters = Map.of(
-                "ids", tasks.stream().map(TaskRecord::id).toArray(String[]::new),
-                "claims", tasks.stream().map(TaskRecord::claimNo).toArray(Long[]::new),
-                "nodes", tasks.stream().map(TaskRecord::lastNode).toArray(String[]::new),
+                "ids",
+                tasks.stream().map(TaskRecord::id).toArray(String[]::new),
+                "claims",
+                tasks.stream().map(TaskRecord::claimNo).toArray(Long[]::new),
+                "nodes",
+                tasks.stream().map(TaskRecord::lastNode).toArray(String[]::new),
                 "contents",
-                        rows.stream()
-                                .map(row -> String.valueOf(row.get("content")))
-                                .toArray(String[]::new),
-                "children", entries.stream().map(Entry::children).toArray(Integer[]::new),
-                "encryption_key", Objects.requireNonNull(rows.get(0).get("encryption_key")));
+                rows.stream().map(row -> String.valueOf(row.get("content"))).toArray(String[]::new),
+                "children",
+                entries.stream().map(Entry::children).toArray(Integer[]::new),
+                "ages",
+                entries.stream().map(Entry::unchangedMillis).toArray(Long[]::new),
+                "encryption_key",
+                Objects.requireNonNull(rows.get(0).get("encryption_key")));
         String sql = kind == Kind.CHECKPOINT ? SAVE_CHECKPOINTS : SAVE_PROGRESS;
         Set<String> saved = Set.copyOf(session.query(sql, parameters, row -> row.getString("id")));
         return entries.stream()

@@ -3,9 +3,11 @@ package org.hatask.internal.jdbc.tasks;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Types;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,18 +49,23 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     public static final Sql SAVE_CHECKPOINT = new Sql(d -> d.upsert(
             "{checkpoints}",
             "id",
-            "cluster, id, content, children, encryption_key",
-            "{cluster}, :id, :content, :children, :encryption_key"));
+            "cluster, id, content, children, encryption_key, changed_at",
+            "{cluster}, :id, :content, :children, :encryption_key, " + d.plusMillis("{now}", ":offset")));
     static final String RAISE_NUMBER = "UPDATE {checkpoints} SET checkpoint_no = checkpoint_no + 1 WHERE id = :id";
     static final String SELECT_NUMBER = "SELECT checkpoint_no FROM {checkpoints} WHERE id = :id";
     private static final Sql SELECT_NUMBERS =
             new Sql(d -> "SELECT id, checkpoint_no FROM {checkpoints} WHERE " + d.hasId());
 
-    private static final Sql SAVE_PROGRESS =
-            new Sql(d -> d.upsert("{progress}", "id", "cluster, id, content", "{cluster}, :id, :content"));
+    private static final Sql SAVE_PROGRESS = new Sql(
+            d -> d.upsert("{progress}", "id", "cluster, id, content, changed_at", "{cluster}, :id, :content, {now}"));
 
     private static final String SELECT_CHECKPOINT = "SELECT id, content, children FROM {checkpoints} WHERE id = :id";
     private static final String SELECT_PROGRESS = "SELECT id, content FROM {progress} WHERE id IN (:ids)";
+
+    private static final String SELECT_CHANGED = """
+            SELECT id FROM {progress} WHERE id IN (:ids) AND changed_at > :time
+            UNION ALL SELECT id FROM {checkpoints} WHERE id IN (:ids) AND changed_at > :time
+            """;
 
     private static final Sql NEXT_PAGE =
             new Sql(d -> d.first(":atMost", """
@@ -132,7 +139,17 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         String content = Objects.requireNonNull(
                 encrypted.seal(boundTo(id, entry.kind(), entry.children()), "content", entry.text()));
         Object key = SqlSession.nullable(encrypted.keyForWriting(), Types.VARCHAR);
-        return Map.of("id", id, "content", content, "children", entry.children(), "encryption_key", key);
+        return Map.of(
+                "id",
+                id,
+                "content",
+                content,
+                "children",
+                entry.children(),
+                "encryption_key",
+                key,
+                "offset",
+                -entry.unchangedMillis());
     }
 
     static String boundTo(Kind kind, ResultSet row) throws SQLException {
@@ -205,6 +222,16 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     }
 
     @Override
+    public Set<String> changedAfter(List<String> taskIds, Instant time) {
+        Set<String> changed = new HashSet<>();
+        for (List<String> ids : SqlSession.partition(taskIds)) {
+            changed.addAll(
+                    connections.query(SELECT_CHANGED, Map.of("ids", ids, "time", time), row -> row.getString(1)));
+        }
+        return changed;
+    }
+
+    @Override
     public void awaitCommit(TaskRecord task) {
         connections.runReadCommitted(
                 session -> session.query(LOCK_CLAIMS.in(session), Map.of("ids", List.of(task.id())), row -> true));
@@ -246,7 +273,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         if (TaskDialect.of(session).hasGapLocks()) {
             // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would
             // wait.
-            Map<String, ?> empty = Map.of("id", id, "content", "", "children", 0, "encryption_key", "");
+            Map<String, ?> empty = Map.of("id", id, "content", "", "children", 0, "encryption_key", "", "offset", 0L);
             session.update(SAVE_CHECKPOINT.in(session), empty);
             session.update(SAVE_PROGRESS.in(session), empty);
         }

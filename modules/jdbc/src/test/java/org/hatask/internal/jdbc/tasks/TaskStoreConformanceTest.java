@@ -1430,6 +1430,33 @@ public abstract class TaskStoreConformanceTest {
         assertThat(journal.hasCheckpoint(second.id())).isFalse();
     }
 
+    @Test
+    void theJournalStoresWhenAnEntryHasChanged() {
+        register("w.1");
+        JournalStore journal = store.journal();
+        TaskRecord saving = start(submit(task("mail").build(store)));
+        TaskRecord repeating = start(submit(task("mail").build(store)));
+        TaskRecord reporting = start(submit(task("mail").build(store)));
+        List<String> ids = List.of(saving.id(), repeating.id(), reporting.id(), "silent");
+        Instant before = store.now().minusSeconds(1);
+        JournalStore.Entry progress = new JournalStore.Entry(reporting, JournalStore.Kind.PROGRESS, "half", 0);
+        JournalStore.Entry repeated =
+                new JournalStore.Entry(repeating, JournalStore.Kind.CHECKPOINT, "1", 0, 3_600_000);
+
+        journal.write(List.of(checkpoint(saving, "1"), repeated, progress));
+
+        assertThat(journal.changedAfter(ids, before)).containsOnly(saving.id(), reporting.id());
+        assertThat(journal.changedAfter(ids, before.minusSeconds(3600))).hasSize(3);
+        Instant later = Awaitility.await()
+                .until(store::now, now -> journal.changedAfter(ids, now).isEmpty());
+        Awaitility.await().until(() -> store.now().isAfter(later));
+
+        journal.write(
+                List.of(checkpoint(repeating, "2"), new JournalStore.Entry(reporting, progress.kind(), "all", 0)));
+
+        assertThat(journal.changedAfter(ids, later)).containsOnly(repeating.id(), reporting.id());
+    }
+
     protected static JournalStore.Entry checkpoint(TaskRecord task, String text) {
         return new JournalStore.Entry(task, JournalStore.Kind.CHECKPOINT, text, 3);
     }

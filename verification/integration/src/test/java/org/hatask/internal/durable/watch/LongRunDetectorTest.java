@@ -152,7 +152,8 @@ class LongRunDetectorTest {
                             .toList());
             assertThat(foundAfter(10)).containsExactly("strict on n2");
         }
-        assertThat(foundAfter(29)).containsExactly("strict on n2");
+        // The last change is 10 s old.
+        assertThat(foundAfter(19)).containsExactly("strict on n2");
         assertThat(foundAfter(2)).containsExactly("large on n2", "strict on n2");
     }
 }
