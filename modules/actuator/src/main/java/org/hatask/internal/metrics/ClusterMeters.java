@@ -1,10 +1,6 @@
 package org.hatask.internal.metrics;
 
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Clock;
@@ -12,9 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Function;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
@@ -77,93 +71,64 @@ public final class ClusterMeters implements MeterBinder, ClusterListener {
 
     @Override
     public void bindTo(MeterRegistry registry) {
-        bindNodeMeters(registry);
-        bindMasterMeters(registry);
-        StateGauges.register(
-                registry,
-                "ha.cluster.members",
-                "Members of the cluster by state",
-                Tags.empty(),
-                "state",
-                NodeState.values(),
-                this,
-                ClusterMeters::members);
-        StateGauges.register(
-                registry,
-                "ha.coordination.state",
-                "1 for the current state of the connection to the coordination store",
-                Tags.empty(),
-                "state",
-                Coordination.Connectivity.values(),
-                coordination,
-                (source, state) -> StateGauges.of(source.status().state() == state));
-    }
-
-    private void bindNodeMeters(MeterRegistry registry) {
-        StateGauges.register(
-                registry,
+        Meters<ClusterMeters> meters = new Meters<>(registry, this);
+        bindMasterMeters(meters);
+        meters.gauges(
                 "ha.node.role",
                 "1 for the current role of this node; master only while its lease is valid",
-                Tags.empty(),
                 "role",
                 new Role[] {Role.MASTER, Role.WORKER},
-                this,
-                (meters, role) -> StateGauges.of(role == meters.role()));
-        StateGauges.register(
-                registry,
+                (source, role) -> Meters.oneIf(role == source.role()));
+        meters.gauges(
                 "ha.node.state",
                 "1 for the current state of this node",
-                Tags.empty(),
                 "state",
                 LocalNodeState.values(),
-                cluster,
-                (source, state) -> StateGauges.of(LocalNodeState.of(source.view()) == state));
+                (source, state) -> Meters.oneIf(LocalNodeState.of(source.cluster.view()) == state));
+        meters.gauges(
+                "ha.cluster.members",
+                "Members of the cluster by state",
+                "state",
+                NodeState.values(),
+                ClusterMeters::members);
+        meters.gauges(
+                "ha.coordination.state",
+                "1 for the current state of the connection to the coordination store",
+                "state",
+                Coordination.Connectivity.values(),
+                (source, state) -> Meters.oneIf(source.coordination.status().state() == state));
     }
 
     private Role role() {
         return election.mastership().isHeld() ? Role.MASTER : Role.WORKER;
     }
 
-    private void bindMasterMeters(MeterRegistry registry) {
-        Gauge.builder("ha.cluster.epoch", cluster, state -> state.view().lastEpoch())
-                .description("Epoch of the last known master; 0 before the first")
-                .register(registry);
-        FunctionCounter.builder("ha.cluster.master.changes", masterChanges, LongAdder::sum)
-                .description("Changes of master that this node has seen")
-                .register(registry);
-        registerTimeGauge(
-                registry,
+    private void bindMasterMeters(Meters<ClusterMeters> meters) {
+        meters.gauge(
+                "ha.cluster.epoch",
+                "Epoch of the last known master; 0 before the first",
+                source -> source.cluster.view().lastEpoch());
+        meters.counter(
+                "ha.cluster.master.changes",
+                "Changes of master that this node has seen",
+                source -> source.masterChanges.doubleValue());
+        meters.seconds(
                 "ha.cluster.master.absent",
                 "Duration of the current period without a master; 0 while there is a master",
-                ClusterMeters::currentAbsence);
-        registerTimeGauge(
-                registry,
+                source -> seconds(source.currentAbsence()));
+        meters.seconds(
                 "ha.cluster.master.gap",
-                "Time between the former master's last heartbeat and the promotion, in the last change of" + " master",
-                ClusterMeters::lastGap);
+                "Time between the former master's last heartbeat and the promotion, in the last change of master",
+                source -> seconds(source.lastGap()));
         masterAbsenceTimers.add(Timer.builder("ha.cluster.master.absences")
                 .description("Completed periods without a master")
-                .register(registry));
-        registerTimeGauge(
-                registry, "ha.lease.left", "Remaining time of this node's master lease", ClusterMeters::leaseLeft);
+                .register(meters.registry()));
+        meters.seconds(
+                "ha.lease.left", "Remaining time of this node's master lease", source -> seconds(source.leaseLeft()));
     }
 
-    /**
-     * Registers a time gauge.
-     *
-     * @param value called at every scrape; null is reported as NaN
-     */
-    private void registerTimeGauge(
-            MeterRegistry registry,
-            String name,
-            String description,
-            Function<ClusterMeters, @Nullable Duration> value) {
-        TimeGauge.builder(name, this, TimeUnit.SECONDS, meters -> {
-                    Duration duration = value.apply(meters);
-                    return duration == null ? Double.NaN : duration.toNanos() / 1e9;
-                })
-                .description(description)
-                .register(registry);
+    private static double seconds(@Nullable Duration duration) {
+        return duration == null ? Double.NaN : duration.toNanos() / 1e9;
     }
 
     private @Nullable Duration leaseLeft() {

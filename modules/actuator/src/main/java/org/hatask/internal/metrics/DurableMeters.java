@@ -1,17 +1,12 @@
 package org.hatask.internal.metrics;
 
 import io.micrometer.core.instrument.Counter;
-import io.micrometer.core.instrument.FunctionCounter;
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
-import io.micrometer.core.instrument.TimeGauge;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 import org.hatask.BatchStatus;
@@ -93,90 +88,72 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     @Override
     public void start() {
         if (manager.isRunning() && reassignedTasks == null) {
-            bindTo(registry.get());
+            register(new Meters<>(registry.get(), this));
         }
         // A scheduled run can also fail without a task store, in which case the manager is not running.
         if (manager.isRunning() || manager.hasScheduledTasks()) {
-            Gauge.builder(
-                            "ha.durable.failures",
-                            reads,
-                            source -> source.failures().stream()
-                                    .mapToInt(TaskFailures::count)
-                                    .sum())
-                    .description(
-                            "Failed, parked and lost runs that neither a later success nor an operator has resolved")
-                    .register(registry.get());
+            Meters<TaskReads> meters = new Meters<>(registry.get(), reads);
+            meters.gauge(
+                    "ha.durable.failures",
+                    "Failed, parked and lost runs that neither a later success nor an operator has resolved",
+                    source -> source.failures().stream()
+                            .mapToInt(TaskFailures::count)
+                            .sum());
         }
         running = true;
     }
 
-    private void bindTo(MeterRegistry meters) {
-        StateGauges.register(
-                meters,
+    private void register(Meters<DurableMeters> meters) {
+        meters.gauges(
                 "ha.durable.tasks",
                 "Durable tasks in the store by state; a database counts at most " + TaskCounts.CAP + " per task name",
-                Tags.empty(),
                 "state",
                 TaskState.values(),
-                this,
                 (source, state) ->
                         source.value(figures -> figures.counts().byState().getOrDefault(state, 0L)));
-        TimeGauge.builder(
-                        "ha.durable.oldest.due",
-                        this,
-                        TimeUnit.SECONDS,
-                        source -> source.value(figures -> seconds(figures.oldestDueWithoutLimit())))
-                .description("Waiting time of the oldest due durable task without a limit; 0 if there is none")
-                .register(meters);
+        meters.seconds(
+                "ha.durable.oldest.due",
+                "Waiting time of the oldest due durable task without a limit; 0 if there is none",
+                source -> source.value(figures -> seconds(figures.oldestDueWithoutLimit())));
         for (String task : reads.ownNames()) {
-            Gauge.builder("ha.durable.backlog", this, source -> source.value(figures -> source.backlog(figures, task)))
-                    .description("Due durable tasks that wait for a node; the same on every node")
-                    .tag("task", task)
-                    .register(meters);
+            meters.withTag("task", task)
+                    .gauge(
+                            "ha.durable.backlog",
+                            "Due durable tasks that wait for a node; the same on every node",
+                            source -> source.value(figures -> source.backlog(figures, task)));
         }
         for (TaskLimit limit : manager.limits().own()) {
-            new LimitMeters(meters, limit, this).register();
+            new LimitMeters(limit).register(meters.withTag("limit", limit.name()));
         }
-        Gauge.builder(
-                        "ha.durable.batches",
-                        this,
-                        source -> source.value(figures -> figures.batchStarts().size()))
-                .description("Unfinished batches, at most " + MAX_BATCHES)
-                .register(meters);
-        TimeGauge.builder(
-                        "ha.durable.oldest.batch",
-                        this,
-                        TimeUnit.SECONDS,
-                        source -> source.value(figures -> oldestSeconds(figures.batchStarts())))
-                .description("Age of the oldest of the counted batches; 0 if there is none")
-                .register(meters);
-        Gauge.builder(
-                        "ha.durable.halted",
-                        reads,
-                        source -> source.haltedKeys().stream()
-                                .mapToInt(HaltedKeys::count)
-                                .sum())
-                .description("Tasks that halt an ordered key until an operator retries or cancels them")
-                .register(meters);
-        Gauge.builder(
-                        "ha.durable.unreadable",
-                        this,
-                        source -> source.value(figures -> figures.counts().unreadable()))
-                .description("Records in the task store that cannot be read and were quarantined")
-                .register(meters);
-        TimeGauge.builder(
-                        "ha.durable.age",
-                        refresher,
-                        TimeUnit.SECONDS,
-                        source -> source.age().toNanos() / 1e9)
-                .description("Age of the cached counts of the task store")
-                .register(meters);
-        FunctionCounter.builder("ha.durable.superseded", reads, TaskReads::supersededOutcomes)
-                .description("Results that this node dropped because the task was reassigned or already finished")
-                .register(meters);
+        meters.gauge(
+                "ha.durable.batches",
+                "Unfinished batches, at most " + MAX_BATCHES,
+                source -> source.value(figures -> figures.batchStarts().size()));
+        meters.seconds(
+                "ha.durable.oldest.batch",
+                "Age of the oldest of the counted batches; 0 if there is none",
+                source -> source.value(figures -> oldestSeconds(figures.batchStarts())));
+        meters.gauge(
+                "ha.durable.halted",
+                "Tasks that halt an ordered key until an operator retries or cancels them",
+                source -> source.reads.haltedKeys().stream()
+                        .mapToInt(HaltedKeys::count)
+                        .sum());
+        meters.gauge(
+                "ha.durable.unreadable",
+                "Records in the task store that cannot be read and were quarantined",
+                source -> source.value(figures -> figures.counts().unreadable()));
+        meters.seconds(
+                "ha.durable.age",
+                "Age of the cached counts of the task store",
+                source -> source.refresher.age().toNanos() / 1e9);
+        meters.counter(
+                "ha.durable.superseded",
+                "Results that this node dropped because the task was reassigned or already finished",
+                source -> source.reads.supersededOutcomes());
         reassignedTasks = Counter.builder("ha.durable.reassigned")
                 .description("Durable tasks that this node recovered from lost nodes")
-                .register(meters);
+                .register(meters.registry());
     }
 
     /** Paused tasks and tasks that wait for a limit do not count, because more nodes would not run them. */

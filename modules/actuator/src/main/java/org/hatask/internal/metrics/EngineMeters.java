@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Objects;
 import org.hatask.internal.actuator.endpoint.HaReporter;
 import org.hatask.internal.actuator.report.HaReport;
@@ -37,7 +36,7 @@ public final class EngineMeters implements MeterBinder {
         List.<ClusterListener>of(cluster, groups, peers).forEach(state::addListener);
         engine.transport().addReportListener(peers);
         binders.addAll(List.of(cluster, groups, peers));
-        binders.add(new ExecutorMeters(engine.executor(), engine.watchdog(), engine.health(), engine.retryBudget()));
+        binders.add(new ExecutorMeters(engine));
         binders.add(registry -> {
             MultiGauge excluded = MultiGauge.builder("ha.node.excluded")
                     .description("1 while this node is unfit, or keeps failing a task")
@@ -47,15 +46,31 @@ public final class EngineMeters implements MeterBinder {
                             excluded.register(rows(state.view().self().id(), findings)));
         });
         if (reporter != null) {
-            binders.add(new StatusMeters<>(HaReport.TaskCategory.values(), reporter::canRun, reporter::countConcerns));
+            binders.add(registry -> registerStatus(new Meters<>(registry, reporter)));
         }
+    }
+
+    private static void registerStatus(Meters<HaReporter> meters) {
+        meters.gauge(
+                "ha.concerns",
+                "The number of warnings and critical concerns in the status of this node",
+                HaReporter::countConcerns);
+        meters.gauges(
+                "ha.tasks.runnable",
+                "1 while tasks of this kind can run, 0 while they cannot",
+                "tasks",
+                HaReport.TaskCategory.values(),
+                (reporter, category) -> {
+                    Boolean canRun = reporter.evaluate().canRun().get(category);
+                    return canRun == null ? Double.NaN : Meters.oneIf(canRun);
+                });
     }
 
     private static List<MultiGauge.Row<?>> rows(String node, List<VisibleMark> findings) {
         List<MultiGauge.Row<?>> rows = new ArrayList<>();
         for (VisibleMark finding : findings) {
             String task = Objects.toString(finding.task(), "*");
-            String reason = finding.kind().name().toLowerCase(Locale.ROOT);
+            String reason = Meters.tag(finding.kind());
             rows.add(MultiGauge.Row.of(Tags.of("node", node, "task", task, "reason", reason), 1));
         }
         return rows.isEmpty()

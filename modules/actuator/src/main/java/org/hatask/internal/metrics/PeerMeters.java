@@ -1,9 +1,7 @@
 package org.hatask.internal.metrics;
 
-import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Duration;
@@ -84,24 +82,21 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
     }
 
     private void bind(String id, NodeMeters peer, MeterRegistry registry) {
-        Tags peerTag = Tags.of("peer", id);
-        List<Meter> meters = new ArrayList<>(StateGauges.register(
-                registry,
+        Meters<PeerMeters> ofPeer = new Meters<>(registry, this).withTag("peer", id);
+        List<Meter> meters = new ArrayList<>(ofPeer.gauges(
                 "ha.breaker.state",
                 "1 for the current health status of a peer, according to this node",
-                peerTag,
                 "state",
                 Status.values(),
-                this,
-                (source, status) -> StateGauges.of(source.status(id) == status)));
+                (source, status) -> Meters.oneIf(source.status(id) == status)));
         if (!id.equals(view.get().self().id())) {
-            meters.add(Gauge.builder("ha.link.pending", this, source -> source.pending(id))
-                    .description("Calls of this node that are waiting for a response from a peer")
-                    .tags(peerTag)
-                    .register(registry));
+            meters.add(ofPeer.gauge(
+                    "ha.link.pending",
+                    "Calls of this node that are waiting for a response from a peer",
+                    source -> source.pending(id)));
             Timer roundTrip = Timer.builder("ha.link.round.trip")
                     .description("Round-trip time of heartbeats to a peer, excluding the delay on the peer")
-                    .tags(peerTag)
+                    .tags(ofPeer.tags())
                     .register(registry);
             meters.add(roundTrip);
             peer.roundTrips().add(roundTrip);

@@ -87,7 +87,7 @@ final class TaskMeters {
     }
 
     private Timer newTimer(MeterKey key) {
-        return Timer.builder("ha.task." + StateGauges.tag(key.meter()))
+        return Timer.builder("ha.task." + Meters.tag(key.meter()))
                 .description(key.meter().description)
                 .tags(tagsOf(key))
                 .serviceLevelObjectives(key.meter() == TaskMeter.EXECUTIONS ? new Duration[0] : BUCKETS)
@@ -95,7 +95,7 @@ final class TaskMeters {
     }
 
     private Counter newCounter(MeterKey key) {
-        return Counter.builder("ha.task." + StateGauges.tag(key.meter()))
+        return Counter.builder("ha.task." + Meters.tag(key.meter()))
                 .description(key.meter().description)
                 .tags(tagsOf(key))
                 .register(registry.get());

@@ -49,7 +49,7 @@ public final class TaskTimers implements TaskObserver {
 
     private TaskMeters meters(TaskDefinition task) {
         return metersByTask.computeIfAbsent(
-                task.name(), name -> new TaskMeters(registry, name, StateGauges.tag(task.role())));
+                task.name(), name -> new TaskMeters(registry, name, Meters.tag(task.role())));
     }
 
     /** Measures one call. The dispatcher never invokes the methods of one instance concurrently. */

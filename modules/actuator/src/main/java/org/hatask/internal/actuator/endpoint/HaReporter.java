@@ -211,11 +211,6 @@ public final class HaReporter {
         return supervisor.failure();
     }
 
-    /** Returns whether tasks of this category can run, or null if the application has no such tasks. */
-    public @Nullable Boolean canRun(HaReport.TaskCategory category) {
-        return evaluate().canRun().get(category);
-    }
-
     /** Returns the number of this node's concerns that need an operator. */
     public long countConcerns() {
         return evaluate().findings().stream()
