@@ -49,10 +49,7 @@ public final class ConsolePage {
             ClassUtils.isPresent("org.springframework.security.web.csrf.CsrfToken", ConsolePage.class.getClassLoader());
 
     private final String template;
-    private final String endpoint;
     private final boolean acceptsCommands;
-    private final boolean showsValues;
-    private final String logUrl;
 
     /**
      * Creates the page.
@@ -65,12 +62,15 @@ public final class ConsolePage {
      */
     public ConsolePage(@Nullable String endpoint, boolean commands, boolean showsValues, @Nullable String logUrl) {
         // Without the leading slash, the URL is relative to the page.
-        this.endpoint = endpoint == null ? "" : endpoint.substring(1);
+        String url = endpoint == null ? "" : endpoint.substring(1);
         this.acceptsCommands = commands;
-        this.showsValues = showsValues;
-        this.logUrl = logUrl == null ? "" : logUrl;
         try {
-            this.template = new ClassPathResource(TEMPLATE).getContentAsString(StandardCharsets.UTF_8);
+            this.template = new ClassPathResource(TEMPLATE)
+                    .getContentAsString(StandardCharsets.UTF_8)
+                    .replace("{endpoint}", HtmlUtils.htmlEscape(url))
+                    .replace("{commands}", Boolean.toString(commands))
+                    .replace("{values}", Boolean.toString(showsValues))
+                    .replace("{log-url}", logUrl == null ? "" : HtmlUtils.htmlEscape(logUrl));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -87,11 +87,7 @@ public final class ConsolePage {
      * @param token the CSRF token that commands must carry, or null if none is required
      */
     public String html(@Nullable CsrfHeader token) {
-        return template.replace("{endpoint}", HtmlUtils.htmlEscape(endpoint))
-                .replace("{commands}", Boolean.toString(acceptsCommands))
-                .replace("{values}", Boolean.toString(showsValues))
-                .replace("{log-url}", HtmlUtils.htmlEscape(logUrl))
-                .replace("{token-header}", token == null ? "" : HtmlUtils.htmlEscape(token.header()))
+        return template.replace("{token-header}", token == null ? "" : HtmlUtils.htmlEscape(token.header()))
                 .replace("{token}", token == null ? "" : HtmlUtils.htmlEscape(token.value()));
     }
 

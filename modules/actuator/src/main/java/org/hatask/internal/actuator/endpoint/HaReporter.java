@@ -37,14 +37,9 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.definition.TaskRegistry;
-import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.VisibleMark;
-import org.hatask.internal.link.Reachability;
-import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.supervision.Supervisor;
@@ -58,22 +53,16 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class HaReporter {
 
-    private final String clusterName;
+    private final Engine engine;
     private final HaReport.Architecture architecture;
     private final ClusterState cluster;
     private final MasterElection election;
     private final Coordination coordination;
-    private final Supplier<TaskRegistry> registry;
-    private final Dispatcher dispatcher;
-    private final TaskExecutor executor;
     private final NodeHealth health;
-    private final Supplier<List<VisibleMark>> currentFindings;
-    private final Reachability reachability;
     private final MemberReporter members;
     private final StatisticsPoller poller;
     private final StatusEvaluator evaluator = new StatusEvaluator();
     private final RecentEvents events;
-    private final MasterComponents components;
     private final Supervisor supervisor;
     private final Clock clock;
     private final Supplier<@Nullable StandbyStatus> standby;
@@ -100,21 +89,15 @@ public final class HaReporter {
             Predicate<TaskDefinition> commitsWithStore,
             Supervisor supervisor,
             Clock clock) {
-        this.clusterName = engine.cluster().name();
+        this.engine = engine;
         this.architecture = architecture;
         this.cluster = engine.cluster().state();
         this.election = engine.cluster().election();
         this.coordination = engine.cluster().coordination();
-        this.registry = engine::tasks;
-        this.dispatcher = engine.dispatcher();
-        this.executor = engine.executor();
         this.health = engine.health();
-        this.currentFindings = engine.marks()::findings;
-        this.reachability = engine.reachability();
-        this.members = new MemberReporter(registry, engine.transport(), health);
+        this.members = new MemberReporter(engine::tasks, engine.transport(), health);
         this.poller = new StatisticsPoller(engine.transport()::poll, System::nanoTime);
         this.events = events;
-        this.components = engine.components();
         this.standby = standby;
         this.durable = durable;
         this.commitsWithStore = commitsWithStore;
@@ -134,11 +117,12 @@ public final class HaReporter {
     }
 
     private NodeStatistics ownStatistics() {
-        return NodeStatistics.of(cluster.view().self().id(), registry.get(), dispatcher, executor, ownComponents());
+        return NodeStatistics.of(
+                cluster.view().self().id(), engine.tasks(), engine.dispatcher(), engine.executor(), ownComponents());
     }
 
     private List<NodeStatistics.ComponentOnNode> ownComponents() {
-        return components.statuses().stream()
+        return engine.components().statuses().stream()
                 .map(NodeStatistics.ComponentOnNode::of)
                 .toList();
     }
@@ -162,7 +146,7 @@ public final class HaReporter {
         return new HaReport(
                 input.now(),
                 evaluator.evaluate(input).toReport(),
-                clusterName,
+                engine.cluster().name(),
                 architecture.topology(),
                 architecture,
                 self,
@@ -173,7 +157,7 @@ public final class HaReporter {
                 input.componentReporter().components(),
                 input.departed(),
                 statistics.totals(),
-                registry.get().all().stream()
+                engine.tasks().all().stream()
                         .map(task -> task(view, task, statistics.byNode(task.name())))
                         .toList(),
                 statistics.blocked(),
@@ -188,7 +172,7 @@ public final class HaReporter {
 
     /** Evaluates the cluster status. Polls the other nodes if there are components, whose state only their node has. */
     HaReport.ClusterStatus statusWithComponents() {
-        boolean none = components.statuses().isEmpty()
+        boolean none = engine.components().statuses().isEmpty()
                 && cluster.view().members().stream()
                         .allMatch(node -> node.components().groups().isEmpty());
         return none ? evaluate().toReport() : report().status();
@@ -227,7 +211,7 @@ public final class HaReporter {
                 .forEach(node -> componentsByNode.put(node.id(), NodeStatistics.ComponentOnNode.declaredBy(node)));
         statistics.nodes().forEach((id, node) -> componentsByNode.put(id, node.components()));
         componentsByNode.put(self.id(), ownComponents());
-        List<VisibleMark> findings = currentFindings.get();
+        List<VisibleMark> findings = engine.marks().findings();
         List<String> forcedOpen = view.members().stream()
                 .filter(node -> health.withoutForcedOpen(List.of(node)).isEmpty())
                 .map(Node::id)
@@ -246,21 +230,21 @@ public final class HaReporter {
                 coordination.status(),
                 new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings, forcedOpen),
                 standby.get(),
-                FailingMasterTask.findAll(view, registry.get()),
+                FailingMasterTask.findAll(view, engine.tasks()),
                 componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),
                 missingLabels(view),
-                MissingLinks.findBlockedCalls(view, registry.get().all()),
+                MissingLinks.findBlockedCalls(view, engine.tasks().all()),
                 durable.get(),
-                reachability.problems(),
+                engine.reachability().problems(),
                 unscheduledTasks(view),
                 supervisor.failure());
     }
 
     /** Returns the names of this node's {@code @Scheduled} tasks for which no member has enabled scheduling. */
     private List<String> unscheduledTasks(ClusterView view) {
-        return registry.get().all().stream()
+        return engine.tasks().all().stream()
                 .filter(task -> view.isJoined() && task.hasSchedule())
                 .filter(task -> view.members().stream()
                         .noneMatch(node -> !node.schedulingOff() && node.mayHaveTask(task.nameOn(node))))
@@ -270,7 +254,7 @@ public final class HaReporter {
 
     private MissingLabels missingLabels(ClusterView view) {
         return new MissingLabels(
-                registry.get().all().stream()
+                engine.tasks().all().stream()
                         .filter(task ->
                                 task.role() != Role.MASTER && !task.requires().isEmpty())
                         .collect(Collectors.toMap(TaskDefinition::name, task -> RoleRouter.missingLabels(view, task))),
@@ -279,7 +263,7 @@ public final class HaReporter {
     }
 
     private Set<Role> roles(Predicate<TaskDefinition> selection) {
-        return registry.get().all().stream()
+        return engine.tasks().all().stream()
                 .filter(selection)
                 .map(TaskDefinition::role)
                 .filter(role -> role != Role.ALL) // Needs no particular node, and runs on drained nodes too.
@@ -320,7 +304,7 @@ public final class HaReporter {
                 view.isJoined() ? self.state().name() : "JOINING",
                 self.uri(),
                 self.startedAt(),
-                executor.inFlight());
+                engine.executor().inFlight());
     }
 
     private static HaReport.@Nullable MasterInfo master(ClusterView view) {

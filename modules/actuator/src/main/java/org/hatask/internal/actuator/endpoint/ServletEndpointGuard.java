@@ -56,17 +56,13 @@ public final class ServletEndpointGuard {
 
     /** Returns whether the request may continue. Otherwise an error has been sent. */
     public boolean admits(HttpServletRequest request, HttpServletResponse response) throws IOException {
-        return switch (guard.decide(toGuardRequest(request))) {
-            case ALLOW -> true;
-            case NOT_FOUND -> {
-                response.sendError(HttpServletResponse.SC_NOT_FOUND);
-                yield false;
-            }
-            case FORBIDDEN -> {
-                response.sendError(HttpServletResponse.SC_FORBIDDEN);
-                yield false;
-            }
-        };
+        EndpointGuard.AccessDecision decision = guard.decide(toGuardRequest(request));
+        switch (decision) {
+            case ALLOW -> {}
+            case NOT_FOUND -> response.sendError(HttpServletResponse.SC_NOT_FOUND);
+            case FORBIDDEN -> response.sendError(HttpServletResponse.SC_FORBIDDEN);
+        }
+        return decision == EndpointGuard.AccessDecision.ALLOW;
     }
 
     /**

@@ -2,6 +2,7 @@ package org.hatask.internal.actuator.report;
 
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,9 +57,7 @@ public final class ComponentReporter {
         Map<String, ComponentOnNode> byNode = statesByNode(name);
         // Two versions may put a component into different groups. The node that runs the component decides.
         String group = Collections.max(
-                        byNode.values(),
-                        (a, b) -> Boolean.compare(
-                                a.state().equals("RUNNING"), b.state().equals("RUNNING")))
+                        byNode.values(), Comparator.comparing(on -> on.state().equals("RUNNING")))
                 .group();
         Holder holder = holder(group);
         String node = holder.node();

@@ -99,17 +99,14 @@ final class BacklogCheck implements Check {
         if (retry != null) {
             found.add(warning(
                     Runbook.DATABASE_READ_ONLY,
-                    null,
                     "Tasks wait for a retry, because their database connection was read-only, such as " + retry.task()
                             + " " + retry.id() + ": " + quote(String.valueOf(retry.lastError())),
-                    null,
                     "After a switchover, close the connections to the former primary. Otherwise check whether the task"
                             + " writes in a read-only transaction"));
         }
         durable.paused().forEach((task, waiting) -> {
             String text = "Durable tasks " + task + " are paused; waiting: " + TaskCounts.format(waiting);
-            found.add(warning(Runbook.DURABLE_TASKS_PAUSED, null, text, null, "Resume them")
-                    .about(Subject.ofTask(task, null)));
+            found.add(warning(Runbook.DURABLE_TASKS_PAUSED, text, "Resume them").about(Subject.ofTask(task, null)));
         });
         for (var run : durable.longRuns()) {
             found.add(warning(
@@ -126,24 +123,20 @@ final class BacklogCheck implements Check {
         for (var tasks : durable.unrunnable()) {
             String text = TaskCounts.format(tasks.waiting()) + " durable tasks " + tasks.task()
                     + " cannot be executed: " + tasks.why();
-            found.add(warning(Runbook.DURABLE_TASKS_WITHOUT_NODE, null, text, null, tasks.remedy())
+            found.add(warning(Runbook.DURABLE_TASKS_WITHOUT_NODE, text, tasks.remedy())
                     .about(Subject.ofTask(tasks.task(), null)));
         }
         if (durable.quarantined() > 0) {
             found.add(warning(
                     Runbook.ROWS_QUARANTINED,
-                    null,
                     "Corrupt rows of tasks or schedules are quarantined: " + TaskCounts.format(durable.quarantined()),
-                    null,
                     "Repair or delete the rows, as the log describes"));
         }
         if (durable.withoutEncryptionKey() > 0) {
             found.add(warning(
                     Runbook.DURABLE_TASKS_WITHOUT_KEY,
-                    null,
                     "At least " + durable.withoutEncryptionKey()
                             + " durable tasks are not encrypted with a key of this node",
-                    null,
                     "Add their key to ha.security.accepted-keys, or set ha.task-store.accept-unencrypted=true if your"
                             + " application stored them unencrypted"));
         }

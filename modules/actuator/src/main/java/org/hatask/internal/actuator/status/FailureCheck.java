@@ -39,9 +39,7 @@ final class FailureCheck implements Check {
         for (var batch : durable.stuckBatches()) {
             found.add(warning(
                             Runbook.BATCH_STUCK,
-                            null,
                             "Batch " + batch.id() + " cannot advance: " + quote(String.valueOf(batch.problem())),
-                            null,
                             "Fix the cause, or cancel the batch and submit its work again")
                     .about(new Subject(null, null, null, batch.id())));
         }
@@ -77,7 +75,7 @@ final class FailureCheck implements Check {
             String text = "Task " + halted.task() + " has about " + more
                     + (halted.count() >= TaskFailures.CAP ? "+" : "") + " more halted " + (more == 1 ? "key" : "keys");
             String remedy = "Retry or cancel the failed and parked tasks of this name";
-            found.add(warning(Runbook.KEY_HALTED, null, text, null, remedy).about(Subject.ofTask(halted.task(), null)));
+            found.add(warning(Runbook.KEY_HALTED, text, remedy).about(Subject.ofTask(halted.task(), null)));
         }
     }
 }

@@ -71,6 +71,11 @@ public record Finding(
         return of(Severity.WARNING, runbook, node, text, since, remedy);
     }
 
+    /** Creates a warning that names no node, and whose start is not known. */
+    static Finding warning(Runbook runbook, String text, @Nullable String remedy) {
+        return warning(runbook, null, text, null, remedy);
+    }
+
     static Finding info(Runbook runbook, String node, String text, @Nullable Instant since) {
         return of(Severity.INFO, runbook, node, text, since, null);
     }
@@ -129,18 +134,18 @@ public record Finding(
         return switch (cause) {
             case OVERDUE -> true;
             case STANDBY -> false; // The former primary may be working again.
-            default -> runbook.holdsUpWork();
+            default -> runbook.has(Runbook.Trait.HOLDS_UP_WORK);
         };
     }
 
     /** Returns whether this is an own concern of the reporting node. A missing master is a concern of the cluster, whichever node it names. */
     boolean isOwn(String self) {
-        return runbook.isOwn() || (self.equals(node) && runbook != Runbook.NO_MASTER);
+        return runbook.has(Runbook.Trait.OWN) || (self.equals(node) && runbook != Runbook.NO_MASTER);
     }
 
     /** Returns whether the finding depends only on the stores and on the declared tasks, and not on what this node has observed. */
     public boolean isSameOnAllNodes() {
-        return runbook.isFromStores()
+        return runbook.has(Runbook.Trait.FROM_STORES)
                 && switch (runbook) {
                     case NO_MASTER -> node == null; // A master that is named may be unreachable only from this node.
                     case NO_NODE_FOR_TASKS -> cause != Cause.GENERAL; // Direct calls need the links of this node.

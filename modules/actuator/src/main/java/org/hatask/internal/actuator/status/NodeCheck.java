@@ -152,9 +152,7 @@ final class NodeCheck implements Check {
         if (detection.panic()) {
             found.add(warning(
                             Runbook.NODE_SICK,
-                            null,
                             "Too many nodes are sick to exclude them, so all nodes receive tasks",
-                            null,
                             "Check for a common cause, such as a database, the network or a release. If a task normally takes this long, set its slowAfter")
                     .causedBy(Cause.MANY_NODES));
         }

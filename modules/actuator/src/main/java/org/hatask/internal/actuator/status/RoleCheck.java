@@ -91,10 +91,8 @@ final class RoleCheck implements Check {
                         .add(kind + name)));
         workByLabels.forEach((labels, work) -> found.add(warning(
                         Runbook.NO_NODE_FOR_TASKS,
-                        null,
                         "No available node has " + labels + " for "
                                 + quote(work.stream().sorted().collect(Collectors.joining(", "))),
-                        null,
                         "Start or resume a node with " + labels + " in ha.node.labels. For a group, that node must be"
                                 + " master-eligible; for a WORKER task, it must not be the master")
                 .causedBy(Cause.MISSING_LABEL)

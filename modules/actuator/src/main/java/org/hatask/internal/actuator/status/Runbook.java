@@ -41,7 +41,7 @@ public enum Runbook {
     COMPONENT_STUCK,
     ENGINE_FAILED;
 
-    private enum Trait {
+    enum Trait {
         /** The concern states that some work waits or fails. */
         HOLDS_UP_WORK,
         /** The concern is about the node that reports it, even if the concern names no node. */
@@ -53,26 +53,15 @@ public enum Runbook {
         FROM_STORES
     }
 
-    private final boolean holdsUpWork;
-    private final boolean own;
-    private final boolean fromStores;
+    @SuppressWarnings("ImmutableEnumChecker") // The list is unmodifiable.
+    private final List<Trait> traits;
 
     Runbook(Trait... traits) {
-        this.holdsUpWork = List.of(traits).contains(Trait.HOLDS_UP_WORK);
-        this.own = List.of(traits).contains(Trait.OWN);
-        this.fromStores = List.of(traits).contains(Trait.FROM_STORES);
+        this.traits = List.of(traits);
     }
 
-    boolean holdsUpWork() {
-        return holdsUpWork;
-    }
-
-    boolean isOwn() {
-        return own;
-    }
-
-    boolean isFromStores() {
-        return fromStores;
+    boolean has(Trait trait) {
+        return traits.contains(trait);
     }
 
     /** Returns the anchor of the heading, such as {@code no-master}. */

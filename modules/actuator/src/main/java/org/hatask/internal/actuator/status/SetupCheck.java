@@ -24,18 +24,14 @@ final class SetupCheck implements Check {
                 && input.departed().stream().noneMatch(node -> node.at().isAfter(recently))) {
             found.add(warning(
                     Runbook.TASKS_NOT_SCHEDULED,
-                    null,
                     "No node schedules these @Scheduled tasks: " + quote(String.join(", ", input.unscheduledTasks())),
-                    null,
                     "Add @EnableScheduling to the application, or start a node that has it"));
         }
         if (input.durable() != null && !input.durable().nonMembers().isEmpty()) {
             found.add(warning(
                     Runbook.WORKER_OUTSIDE_THE_CLUSTER,
-                    null,
                     "These nodes use the task store, but are not members of this cluster: "
                             + quote(String.join(", ", input.durable().nonMembers())),
-                    null,
                     NonMemberWorkers.REMEDY));
         }
         return found;

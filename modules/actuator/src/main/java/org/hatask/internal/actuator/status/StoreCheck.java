@@ -40,7 +40,7 @@ final class StoreCheck implements Check {
                             + " is running and reachable at " + coordination.connectString()));
         }
         if (coordination.problem() != null) {
-            found.add(warning(Runbook.COORDINATION_PROBLEM, null, coordination.problem(), null, null));
+            found.add(warning(Runbook.COORDINATION_PROBLEM, coordination.problem(), null));
         }
         return found;
     }
@@ -78,11 +78,9 @@ final class StoreCheck implements Check {
         if (blocker != null && blocker.age().compareTo(OLD_TRANSACTION) >= 0) {
             found.add(warning(
                     Runbook.OLD_TRANSACTION,
-                    null,
                     "Durable tasks are slowed down by " + blocker.holder() + ", whose transaction is at least "
                             + Durations.format(blocker.age()) + " old. The database cannot remove about "
                             + blocker.deadRows() + " dead rows of tasks",
-                    null,
                     "End that transaction, or remove the replication slot or the standby's feedback"));
         }
     }

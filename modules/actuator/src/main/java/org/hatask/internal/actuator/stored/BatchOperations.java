@@ -71,7 +71,7 @@ public final class BatchOperations {
             throw invalid("'children' must be failed. Leave the parameter out to select all batches.");
         }
         boolean onlyWithFailures = children != null;
-        int atMost = pageSize(limit, StoreRequests.DEFAULT_PAGE_SIZE);
+        int atMost = pageSize(limit);
         Set<BatchState> states = StoreRequests.states(BatchState.class, state);
         TaskQuery.Position position = position(after);
         return read(

@@ -99,7 +99,7 @@ public record DurableTaskReader(
         }
         TaskFilter filter = parameters.toFilter(Set.of(), null);
         TaskQuery.Position after = parameters.position();
-        int atMost = pageSize(limit, StoreRequests.DEFAULT_PAGE_SIZE);
+        int atMost = pageSize(limit);
         return read(manager, Arrays.asList("tasks", parameters, id, text, atMost), () -> {
             TextSearch search = text == null ? null : TextSearch.run(reads, text, filter, after, atMost);
             TaskPage page = search == null ? list(filter, id, after, atMost) : search.page();

@@ -94,7 +94,7 @@ public record ScheduleOperations(TaskManager manager) {
                 search == null ? "" : search,
                 state != null,
                 after == null || after.isEmpty() ? null : parsePosition(after),
-                pageSize(limit, StoreRequests.DEFAULT_PAGE_SIZE));
+                pageSize(limit));
         return read(manager, Arrays.asList("schedules", task, query), () -> {
             Schedules.SchedulePage page = manager.schedules().list(task, query);
             return new ScheduleList(

@@ -92,9 +92,9 @@ public final class StoreRequests {
         return action == null ? "" : action.toLowerCase(Locale.ROOT);
     }
 
-    static int pageSize(@Nullable String limit, int defaultSize) {
+    static int pageSize(@Nullable String limit) {
         if (limit == null || limit.isBlank()) {
-            return defaultSize;
+            return DEFAULT_PAGE_SIZE;
         }
         int size = limit.matches("\\d{1,9}") ? Integer.parseInt(limit) : 0;
         if (size < 1 || size > TaskQuery.MAX) {
