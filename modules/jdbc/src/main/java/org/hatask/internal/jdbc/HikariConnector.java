@@ -8,8 +8,8 @@ import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
@@ -138,9 +138,7 @@ final class HikariConnector {
                 connection.setSchema(pool.getSchema());
             }
             if (pool.getConnectionInitSql() != null) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute(pool.getConnectionInitSql());
-                }
+                SqlSession.execute(connection, List.of(pool.getConnectionInitSql()));
             }
             return connection;
         } catch (SQLException | RuntimeException e) {

@@ -26,14 +26,9 @@ public interface ClaimStrategy {
         return DueQueues.skipThroughQueues(session, names);
     }
 
-    /** Returns the heads that are due and not paused. */
-    default List<DueQueues.Head> dueHeads(SqlSession session, Collection<String> names) throws SQLException {
-        return heads(session, names).stream().filter(DueQueues.Head::due).toList();
-    }
-
-    /** Returns whether there are {@link #dueHeads}. An idle node asks this in each poll. */
+    /** Returns whether a head is due and not paused. An idle node asks this in each poll. */
     default boolean hasDue(SqlSession session, Collection<String> names) throws SQLException {
-        return !dueHeads(session, names).isEmpty();
+        return heads(session, names).stream().anyMatch(DueQueues.Head::due);
     }
 
     /** Returns whether {@link #claim} needs no transaction. */

@@ -64,8 +64,10 @@ public final class DueQueues {
     static Map<TaskQueue, Instant> find(SqlSession session, ClaimRequest request) throws SQLException {
         Map<TaskQueue, Instant> due = new HashMap<>();
         for (Head head : ClaimStrategy.of(session.dialect())
-                .dueHeads(session, request.tasks().keySet())) {
-            due.put(new TaskQueue(head.task(), head.priority(), head.keyed()), head.dueAt());
+                .heads(session, request.tasks().keySet())) {
+            if (head.due()) {
+                due.put(new TaskQueue(head.task(), head.priority(), head.keyed()), head.dueAt());
+            }
         }
         return due;
     }

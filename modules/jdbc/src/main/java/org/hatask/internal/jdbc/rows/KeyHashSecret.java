@@ -63,7 +63,7 @@ final class KeyHashSecret {
             return columns.isOutdated(keyId);
         }
         // An attacker may have chosen an unencrypted secret. Without tasks, encryption can start with a new one.
-        return keyId == null && session.query(ANY_HASH, Map.of(), any -> true).isEmpty();
+        return keyId == null && !session.exists(ANY_HASH, Map.of());
     }
 
     private static @Nullable Row read(SqlSession session, EncryptedColumns columns) throws SQLException {

@@ -96,10 +96,7 @@ public final class ControlTable {
     }
 
     public Map<String, Duration> retentions() {
-        return connections
-                .query(RETENTIONS, Map.of(), row -> Map.entry(row.getString(1), Duration.ofMillis(row.getLong(2))))
-                .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        return connections.queryMap(RETENTIONS, Map.of(), row -> Duration.ofMillis(row.getLong(2)));
     }
 
     public void setRetention(String task, @Nullable Duration retention) {

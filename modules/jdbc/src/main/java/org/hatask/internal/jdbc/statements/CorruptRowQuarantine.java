@@ -1,6 +1,5 @@
 package org.hatask.internal.jdbc.statements;
 
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +25,7 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
     private static final Logger log = LoggerFactory.getLogger(CorruptRowQuarantine.class);
 
     private static final String QUARANTINE_ROW =
-            "UPDATE {table} SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND claim_no = :claimNo AND state = :state";
+            "UPDATE %s SET quarantined_from = :state, state = 'QUARANTINED' WHERE id = :id AND claim_no = :claimNo AND state = :state";
 
     private static final String ALSO_IN_HISTORY =
             "SELECT t.id, t.claim_no, t.task, t.state FROM {tasks} t JOIN {history} h ON h.id = t.id WHERE t.id IN (:ids)";
@@ -76,8 +75,9 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
         Map<String, ?> parameters = Map.of("id", row.id(), "claimNo", row.claimNo(), "state", row.state());
         try {
             // The history may have an intact row with the same id, which must stay unchanged.
-            if (connections.runInTransaction(session -> update(session, QUARANTINE_ROW, "{tasks}", parameters) > 0
-                    || update(session, QUARANTINE_ROW, "{history}", parameters) > 0)) {
+            if (connections.runInTransaction(
+                    session -> session.update(QUARANTINE_ROW.formatted("{tasks}"), parameters) > 0
+                            || session.update(QUARANTINE_ROW.formatted("{history}"), parameters) > 0)) {
                 log.error(
                         "The record of task {} {} in the table {} cannot be read: {}. The row was quarantined, so "
                                 + "the task is ignored. Fix the row and set its state to the value of quarantined_from, or delete the row",
@@ -96,11 +96,6 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
                     connections.settings().table(),
                     clean(e.getMessage()));
         }
-    }
-
-    private static int update(SqlSession session, String sql, String table, Map<String, ?> parameters)
-            throws SQLException {
-        return session.update(sql.replace("{table}", table), parameters);
     }
 
     /** Cleans text from a corrupt row for the log. A database may repeat such text in an error message. */

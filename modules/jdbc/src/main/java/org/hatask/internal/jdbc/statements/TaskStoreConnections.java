@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.jdbc.ConnectionQuota;
@@ -155,6 +156,17 @@ public final class TaskStoreConnections implements AutoCloseable {
     /** Runs one query and maps each row. */
     public <T> List<T> query(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
         return runAutoCommit(session -> session.query(sql, parameters, mapper));
+    }
+
+    /** Returns the values of the rows by the text in their first column. */
+    public <T> Map<String, T> queryMap(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> value) {
+        return query(sql, parameters, row -> Map.entry(row.getString(1), value.run(row))).stream()
+                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+    }
+
+    /** Returns the column {@code id} of each row. */
+    public List<String> queryIds(String sql, Map<String, ?> parameters) {
+        return query(sql, parameters, row -> row.getString("id"));
     }
 
     /** Runs one query that selects a number. Returns 0 if there is no row. */

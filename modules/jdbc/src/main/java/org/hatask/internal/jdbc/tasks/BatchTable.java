@@ -166,8 +166,7 @@ public record BatchTable(
         TaskDialect dialect = connections.dialect();
         String sql = "SELECT id FROM %s WHERE batch_id = :id AND %s AND %s ORDER BY {fixed batch_id} batch_index"
                 .formatted(table, OWN.in(dialect), dialect.filter(condition));
-        return connections.query(
-                dialect.first(":atMost", sql), Map.of("id", batchId, "atMost", atMost), row -> row.getString(1));
+        return connections.queryIds(dialect.first(":atMost", sql), Map.of("id", batchId, "atMost", atMost));
     }
 
     @Override

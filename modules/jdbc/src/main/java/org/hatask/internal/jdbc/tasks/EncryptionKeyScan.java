@@ -210,8 +210,7 @@ final class EncryptionKeyScan {
      */
     private boolean rewrite(SqlSession session, String id) throws SQLException {
         Table table = TABLES.get(tableIndex);
-        if (table.writtenByTask()
-                && session.query(LOCK_UNCLAIMED, Map.of("id", id), row -> true).isEmpty()) {
+        if (table.writtenByTask() && !session.exists(LOCK_UNCLAIMED, Map.of("id", id))) {
             return true;
         }
         String lock =

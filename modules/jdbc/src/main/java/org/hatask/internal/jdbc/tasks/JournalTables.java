@@ -17,7 +17,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.hatask.TaskState;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.durable.model.JournalStore;
@@ -50,7 +49,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
             "{checkpoints}",
             "id",
             "cluster, id, content, children, encryption_key, changed_at",
-            "{cluster}, :id, :content, :children, :encryption_key, " + d.plusMillis("{now}", ":offset")));
+            "{cluster}, :id, :content, :children, :encryption_key, {nowPlus :offset}"));
     static final String RAISE_NUMBER = "UPDATE {checkpoints} SET checkpoint_no = checkpoint_no + 1 WHERE id = :id";
     static final String SELECT_NUMBER = "SELECT checkpoint_no FROM {checkpoints} WHERE id = :id";
     private static final Sql SELECT_NUMBERS =
@@ -124,13 +123,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
 
     @Override
     public Map<String, Long> checkpointNumbers(List<String> taskIds) {
-        return connections
-                .query(
-                        SELECT_NUMBERS.in(connections),
-                        Map.of("ids", taskIds),
-                        row -> Map.entry(row.getString(1), row.getLong(2)))
-                .stream()
-                .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue));
+        return connections.queryMap(SELECT_NUMBERS.in(connections), Map.of("ids", taskIds), row -> row.getLong(2));
     }
 
     private Map<String, ?> parameters(Entry entry) {
@@ -139,17 +132,9 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         String content = Objects.requireNonNull(
                 encrypted.seal(boundTo(id, entry.kind(), entry.children()), "content", entry.text()));
         Object key = SqlSession.nullable(encrypted.keyForWriting(), Types.VARCHAR);
+        long offset = -entry.unchangedMillis();
         return Map.of(
-                "id",
-                id,
-                "content",
-                content,
-                "children",
-                entry.children(),
-                "encryption_key",
-                key,
-                "offset",
-                -entry.unchangedMillis());
+                "id", id, "content", content, "children", entry.children(), "encryption_key", key, "offset", offset);
     }
 
     static String boundTo(Kind kind, ResultSet row) throws SQLException {
@@ -206,12 +191,8 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         Map<String, String> progress = new HashMap<>();
         try {
             for (List<String> ids : SqlSession.partition(running)) {
-                connections
-                        .query(
-                                SELECT_PROGRESS,
-                                Map.of("ids", ids),
-                                row -> Map.entry(row.getString("id"), content(Kind.PROGRESS, row)))
-                        .forEach(row -> progress.put(row.getKey(), row.getValue()));
+                progress.putAll(
+                        connections.queryMap(SELECT_PROGRESS, Map.of("ids", ids), row -> content(Kind.PROGRESS, row)));
             }
         } catch (IllegalArgumentException e) {
             log.debug("The progress of running tasks cannot be decrypted, and is not shown", e);
@@ -225,8 +206,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     public Set<String> changedAfter(List<String> taskIds, Instant time) {
         Set<String> changed = new HashSet<>();
         for (List<String> ids : SqlSession.partition(taskIds)) {
-            changed.addAll(
-                    connections.query(SELECT_CHANGED, Map.of("ids", ids, "time", time), row -> row.getString(1)));
+            changed.addAll(connections.queryIds(SELECT_CHANGED, Map.of("ids", ids, "time", time)));
         }
         return changed;
     }
@@ -234,7 +214,7 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     @Override
     public void awaitCommit(TaskRecord task) {
         connections.runReadCommitted(
-                session -> session.query(LOCK_CLAIMS.in(session), Map.of("ids", List.of(task.id())), row -> true));
+                session -> session.exists(LOCK_CLAIMS.in(session), Map.of("ids", List.of(task.id()))));
     }
 
     @Override

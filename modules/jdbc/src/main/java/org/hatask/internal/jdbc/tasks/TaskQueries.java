@@ -295,10 +295,7 @@ record TaskQueries(
                 .sorted(Comparator.comparingInt(DueQueues.Head::priority)
                         .reversed()
                         .thenComparing(DueQueues.Head::dueAt))
-                .map(queue -> connections.query(
-                        FIRST_DUE.in(connections),
-                        parameters(queue, JdbcClaim.MAX_SKIPPED),
-                        row -> row.getString("id")))
+                .map(queue -> connections.queryIds(FIRST_DUE.in(connections), parameters(queue, JdbcClaim.MAX_SKIPPED)))
                 .filter(ids -> !ids.isEmpty())
                 .findFirst()
                 .flatMap(ids -> quarantine.find(ids, false).stream().findFirst());
@@ -322,10 +319,8 @@ record TaskQueries(
     }
 
     List<String> unreadable(UnreadableGroup group, int atMost) {
-        return connections.query(
-                UNREADABLE.in(connections),
-                Map.of("after", group.id() - 1, "last", group.id(), "atMost", atMost),
-                row -> row.getString("id"));
+        return connections.queryIds(
+                UNREADABLE.in(connections), Map.of("after", group.id() - 1, "last", group.id(), "atMost", atMost));
     }
 
     private List<DueQueues.Head> queues(List<String> names) {
@@ -445,10 +440,7 @@ record TaskQueries(
 
     List<String> quarantined(String task, int atMost) {
         return connections
-                .query(
-                        QUARANTINED_WITH_KEY.in(connections),
-                        Map.of("task", task, "atMost", MAX_SKIPPED),
-                        row -> row.getString("id"))
+                .queryIds(QUARANTINED_WITH_KEY.in(connections), Map.of("task", task, "atMost", MAX_SKIPPED))
                 .stream()
                 .limit(atMost)
                 .toList();
@@ -460,8 +452,7 @@ record TaskQueries(
             return List.of();
         }
         Object storedKey = new IdempotencyKey(task, idempotencyKey).storedKey(connections.dialect());
-        return connections.query(
-                IDEMPOTENCY_KEY_OWNER, Map.of("task", task, "key", storedKey), row -> row.getString("id"));
+        return connections.queryIds(IDEMPOTENCY_KEY_OWNER, Map.of("task", task, "key", storedKey));
     }
 
     Map<String, Long> sizes(Collection<String> ids) {

@@ -106,9 +106,7 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
 
     @Override
     public boolean hasExpiredLeases() {
-        return !connections
-                .query("SELECT id FROM {workers}" + EXPIRED, Map.of(), row -> true)
-                .isEmpty();
+        return connections.exists("SELECT id FROM {workers}" + EXPIRED, Map.of());
     }
 
     @Override
