@@ -11,7 +11,6 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,11 +21,9 @@ import org.jspecify.annotations.Nullable;
 class DurableMode {
 
     final TaskManager manager;
-    final FailureCache failures;
 
-    DurableMode(TaskManager manager, FailureCache failures) {
+    DurableMode(TaskManager manager) {
         this.manager = manager;
-        this.failures = failures;
     }
 
     // The lifecycle. TaskManager describes the methods of the same name.
@@ -107,7 +104,7 @@ class DurableMode {
     /** Returns the cached status; null if this node runs no stored tasks and has no problem to report. */
     @Nullable
     DurableStatus status() {
-        return DurableStatus.withoutStore(List.of(), failures.failures(), List.of());
+        return DurableStatus.withoutStore(List.of(), manager.failures.failures(), List.of());
     }
 
     /** Reads the unresolved failures again, so that the status shows the effect of a command at once. */

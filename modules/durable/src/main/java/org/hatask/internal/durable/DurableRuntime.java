@@ -32,7 +32,6 @@ import org.hatask.internal.durable.schedule.SchedulingNode;
 import org.hatask.internal.durable.submit.FailureHandlers;
 import org.hatask.internal.durable.submit.ResultPoller;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.watch.WorkWatch;
 import org.hatask.internal.durable.worker.AwaitedTasks;
 import org.hatask.internal.durable.worker.BackgroundJobs;
@@ -79,13 +78,9 @@ class DurableRuntime extends DurableMode {
     private final ActivityRecorder activity;
 
     /** @param callbacks completes the futures of results */
-    DurableRuntime(
-            TaskManager manager,
-            FailureCache failures,
-            DurableDependencies dependencies,
-            WorkerSettings settings,
-            Executor callbacks) {
-        super(manager, failures);
+    DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings, Executor callbacks) {
+
+        super(manager);
         this.dependencies = dependencies;
         store = manager.store();
         TaskStore reservedStore = store.reserved();
@@ -117,7 +112,7 @@ class DurableRuntime extends DurableMode {
                 store,
                 storeMonitor,
                 dependencies,
-                failures,
+                manager.failures,
                 activity,
                 limits,
                 batches,

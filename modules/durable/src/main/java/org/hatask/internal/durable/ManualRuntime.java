@@ -20,7 +20,6 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.schedule.Schedule;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
 import org.hatask.internal.execute.Outcome;
@@ -44,17 +43,16 @@ public final class ManualRuntime {
     }
 
     /** Creates the mode for a test with a task store. */
-    DurableMode createMode(FailureCache failures, WorkerSettings settings) {
+    DurableMode createMode(WorkerSettings settings) {
         return new TestMode(
-                failures,
                 new WorkerSettings(LEASE, settings.concurrency(), settings.pollInterval(), settings.retention()));
     }
 
     /** Runs no background job. Claims a task only when the test asks for it, and delivers results on the calling thread. */
     private final class TestMode extends DurableRuntime {
 
-        TestMode(FailureCache failures, WorkerSettings settings) {
-            super(ManualRuntime.this.manager, failures, ManualRuntime.this.dependencies, settings, Runnable::run);
+        TestMode(WorkerSettings settings) {
+            super(ManualRuntime.this.manager, ManualRuntime.this.dependencies, settings, Runnable::run);
             jobs.stopAllExcept(Set.of());
         }
 

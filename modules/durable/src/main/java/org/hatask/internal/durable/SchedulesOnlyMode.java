@@ -3,7 +3,6 @@ package org.hatask.internal.durable;
 import java.time.InstantSource;
 import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.jspecify.annotations.Nullable;
 
@@ -12,9 +11,8 @@ final class SchedulesOnlyMode extends DurableMode {
 
     private final CoordinatedScheduler scheduler;
 
-    SchedulesOnlyMode(
-            TaskManager manager, FailureCache failures, DurableDependencies dependencies, InstantSource clock) {
-        super(manager, failures);
+    SchedulesOnlyMode(TaskManager manager, DurableDependencies dependencies, InstantSource clock) {
+        super(manager);
         scheduler = new CoordinatedScheduler(manager.declaredTasks(), dependencies, clock);
     }
 

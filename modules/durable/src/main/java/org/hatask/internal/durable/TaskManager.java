@@ -37,9 +37,9 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
     private final TaskCommands commands;
 
     /** Outlives the runtime, so that a node whose engine has failed still reports the failures. */
-    private final FailureCache failures = new FailureCache();
+    final FailureCache failures = new FailureCache();
 
-    private final DurableMode idle = new DurableMode(this, failures);
+    private final DurableMode idle = new DurableMode(this);
     private volatile DurableMode mode = idle;
     private volatile Duration clockOffset = Duration.ZERO;
     private volatile @Nullable ManualRuntime manual;
@@ -57,7 +57,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
         this.storeSupplier = storeSupplier;
         this.workerSettings = workerSettings;
         this.dependencies = dependencies;
-        reads = new TaskReads(this, failures, dependencies);
+        reads = new TaskReads(this, dependencies);
         commands = new TaskCommands(this, reads);
     }
 
@@ -83,14 +83,14 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
             return test != null || declaredTasks().isEmpty()
                     ? idle
                     : new SchedulesOnlyMode(
-                            this, failures, dependencies, () -> Instant.now().plus(clockOffset));
+                            this, dependencies, () -> Instant.now().plus(clockOffset));
         }
         if (registry().all().stream().noneMatch(TaskDefinition::isStored)) {
             return idle;
         }
         return test != null
-                ? test.createMode(failures, workerSettings.get())
-                : new DurableRuntime(this, failures, dependencies, workerSettings.get(), dependencies.callbacks());
+                ? test.createMode(workerSettings.get())
+                : new DurableRuntime(this, dependencies, workerSettings.get(), dependencies.callbacks());
     }
 
     DurableMode mode() {

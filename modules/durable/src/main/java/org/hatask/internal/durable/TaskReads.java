@@ -23,7 +23,6 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.watch.BacklogMonitor;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.durable.watch.FailureCache;
 import org.hatask.internal.durable.watch.TaskFailures;
 import org.hatask.internal.durable.watch.UnrunnableTasks;
 import org.hatask.internal.durable.worker.DurableDependencies;
@@ -37,13 +36,11 @@ import org.jspecify.annotations.Nullable;
 public final class TaskReads {
 
     private final TaskManager manager;
-    private final FailureCache failures;
     private final DurableDependencies dependencies;
     private final RequestQueue operatorReads = new RequestQueue();
 
-    TaskReads(TaskManager manager, FailureCache failures, DurableDependencies dependencies) {
+    TaskReads(TaskManager manager, DurableDependencies dependencies) {
         this.manager = manager;
-        this.failures = failures;
         this.dependencies = dependencies;
     }
 
@@ -93,7 +90,7 @@ public final class TaskReads {
 
     /** Finds up to {@code atMost} tasks, among the next {@value TaskPage#MAX_EXAMINED} that the filter's query lists. */
     public TaskPage search(TaskFilter filter, TaskQuery.@Nullable Position after, int atMost) {
-        return TaskPage.find(this::list, filter, after, atMost);
+        return TaskPage.find(this::list, filter, filter::test, after, atMost);
     }
 
     /** Returns a loader for one request. */
@@ -160,7 +157,7 @@ public final class TaskReads {
 
     /** Returns the halted keys of the last refresh, without reading the store. */
     public List<HaltedKeys> haltedKeys() {
-        return failures.haltedKeys();
+        return manager.failures.haltedKeys();
     }
 
     /** Returns how many outcomes on this node were dropped because their claim had ended. */

@@ -124,7 +124,7 @@ class RenameTest {
         nodes.stop("n1");
         TaskManager manager = nodes.bean("n2", TaskManager.class);
         patiently()
-                .until(() -> manager.reads().list(new TaskQuery(null, Set.of(), null, null, 20)).stream()
+                .until(() -> manager.reads().list(new TaskQuery(null, Set.of(), null, 20)).stream()
                         .anyMatch(task -> task.task().equals("new.count") && task.attempt() > 0));
         assertThat(after.prepare("new.send", "a").idempotencyKey("a").submit().id())
                 .isEqualTo(waiting);

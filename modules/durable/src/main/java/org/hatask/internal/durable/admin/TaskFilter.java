@@ -34,7 +34,7 @@ public record TaskFilter(
     /** Returns the query for one page of the tasks to test. */
     TaskQuery query(TaskQuery.@Nullable Position after, int atMost) {
         return failedFrom == null
-                ? new TaskQuery(task, states, anyKey, after, atMost)
+                ? new TaskQuery(task, states, anyKey, null, after, atMost)
                 : new TaskQuery(task, Set.of(), null, failedFrom, after, atMost);
     }
 

@@ -33,16 +33,11 @@ public record TaskPage(List<TaskRecord> tasks, TaskQuery.@Nullable Position next
         boolean matches(TaskRecord task);
     }
 
-    /** Reads one page of matching tasks. {@code list} works like {@link TaskStore#list}. */
-    public static TaskPage find(
-            Function<TaskQuery, List<TaskRecord>> list,
-            TaskFilter filter,
-            TaskQuery.@Nullable Position after,
-            int atMost) {
-        return find(list, filter, filter::test, after, atMost);
-    }
-
-    /** Lists the tasks of the filter's query, and returns one page of those that the examiner accepts. */
+    /**
+     * Lists the tasks of the filter's query, and returns one page of those that the examiner accepts.
+     *
+     * @param list works like {@link TaskStore#list}
+     */
     public static TaskPage find(
             Function<TaskQuery, List<TaskRecord>> list,
             TaskFilter filter,

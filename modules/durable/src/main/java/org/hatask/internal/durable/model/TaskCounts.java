@@ -45,12 +45,9 @@ public record TaskCounts(
     public Map<TaskState, Long> byState() {
         Map<TaskState, Long> totals = new EnumMap<>(TaskState.class);
         for (TaskState state : TaskState.values()) {
-            totals.put(
-                    state,
-                    byTask.values().stream()
-                            .mapToLong(counts -> counts.getOrDefault(state, 0L))
-                            .sum());
+            totals.put(state, 0L);
         }
+        byTask.values().forEach(counts -> counts.forEach((state, count) -> totals.merge(state, count, Long::sum)));
         return totals;
     }
 }

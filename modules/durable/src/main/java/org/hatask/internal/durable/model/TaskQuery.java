@@ -49,19 +49,9 @@ public record TaskQuery(
         }
     }
 
-    /** Selects tasks regardless of their failures. */
-    public TaskQuery(
-            @Nullable String task,
-            Set<TaskState> states,
-            @Nullable String anyKey,
-            @Nullable Position after,
-            int atMost) {
-        this(task, states, anyKey, null, after, atMost);
-    }
-
-    /** Selects tasks regardless of their task keys and idempotency keys. */
+    /** Selects tasks regardless of their task keys, idempotency keys and failures. */
     public TaskQuery(@Nullable String task, Set<TaskState> states, @Nullable Position after, int atMost) {
-        this(task, states, null, after, atMost);
+        this(task, states, null, null, after, atMost);
     }
 
     /** Returns the same query for another name. */

@@ -70,7 +70,7 @@ public final class WorkWatch implements TaskFeature {
         jobs.start(Job.FIND_OLD_TRANSACTIONS, () -> storeMonitor.setCleanupBlocker(store.checkCleanup()));
         jobs.start(Job.CHECK_THE_VERSION_OF_THE_TABLES, () -> storeMonitor.checkVersion(store));
         jobs.start(Job.COUNT_BLOCKED_TASKS, this::checkBacklog);
-        jobs.start(Job.FIND_STALLED_SCHEDULES, this::checkSchedules);
+        jobs.start(Job.FIND_STALLED_SCHEDULES, () -> stalledSchedules = schedules.findStalled(standstills));
         jobs.start(Job.FIND_WORKERS_THAT_ARE_NOT_MEMBERS, nonMembers::refresh);
         jobs.start(Job.DETECT_LONG_RUNS, longRuns::check);
     }
@@ -125,9 +125,5 @@ public final class WorkWatch implements TaskFeature {
             }
             throw e;
         }
-    }
-
-    private void checkSchedules() {
-        stalledSchedules = schedules.findStalled(standstills);
     }
 }

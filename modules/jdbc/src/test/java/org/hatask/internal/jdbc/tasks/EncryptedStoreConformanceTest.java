@@ -70,7 +70,7 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
     private static final byte[] KEY = "the key that is since last week.".getBytes(StandardCharsets.US_ASCII);
     private static final String SECRET = "IBAN-DE02";
     private static final String ARGUMENTS = "[\"" + SECRET + "\"]";
-    private static final TaskQuery EVERYTHING = new TaskQuery(null, Set.of(), null, null, 100);
+    private static final TaskQuery EVERYTHING = new TaskQuery(null, Set.of(), null, 100);
 
     private final List<JdbcTaskStore> opened = new CopyOnWriteArrayList<>();
     private HikariDataSource pool;

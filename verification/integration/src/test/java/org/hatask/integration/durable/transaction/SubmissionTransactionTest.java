@@ -534,7 +534,7 @@ class SubmissionTransactionTest {
         }
 
         private Stream<TaskRecord> allTasks() {
-            return store.list(new TaskQuery(TASK, Set.of(), null, null, 1000)).stream();
+            return store.list(new TaskQuery(TASK, Set.of(), null, 1000)).stream();
         }
 
         List<TaskRecord> newTasks() {

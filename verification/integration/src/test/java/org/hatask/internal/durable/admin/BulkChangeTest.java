@@ -60,7 +60,7 @@ class BulkChangeTest {
     private BulkChange.Result runChunk(
             TaskFilter filter, TaskQuery.@Nullable Position after, UnaryOperator<TaskRecord> transition) {
         return new BulkChange(store, filter, transition, task -> false, store::change, task -> told.add(task.id()))
-                .run(TaskPage.find(store::list, filter, after, BulkChange.MAX_TASKS), nanoTime);
+                .run(TaskPage.find(store::list, filter, filter::test, after, BulkChange.MAX_TASKS), nanoTime);
     }
 
     private TaskRecord cancelled(TaskRecord task) {
