@@ -174,8 +174,8 @@ public class HaEndpointAutoConfiguration {
     }
 
     @Bean
-    OutageLog haOutageLog(HaReporter reporter, ClusterParts parts, RecentEvents recent, AlertSender alerts) {
-        return new OutageLog(reporter::evaluate, new ConcernEvents(parts.events()::publish, recent), alerts::onStatus);
+    OutageLog haOutageLog(HaReporter reporter, ClusterParts parts, AlertSender alerts) {
+        return new OutageLog(reporter::evaluate, new ConcernEvents(parts.events()::publish), alerts::onStatus);
     }
 
     /** Has no condition on the URL, because ahead-of-time processing would evaluate that condition during the build. */

@@ -19,11 +19,6 @@ public interface HaCluster {
     /** Returns this node. */
     HaNode self();
 
-    /** Returns {@link Role#MASTER} if {@link #isMaster()} is true, and otherwise {@link Role#WORKER}. */
-    default Role role() {
-        return isMaster() ? Role.MASTER : Role.WORKER;
-    }
-
     /**
      * Returns whether this node holds a valid lease as the master of the cluster. The result becomes false when the lease expires,
      * even if the node is cut off from the coordination store or its process was paused.

@@ -18,11 +18,11 @@ public interface HaNode {
     /** Returns the address of the node's application, for example {@code http://10.0.0.7:8080}. */
     URI uri();
 
-    /** Returns {@link Role#MASTER} or {@link Role#WORKER}, at the time this snapshot was created. */
-    Role role();
+    /** Returns whether the node was the master of the cluster when this snapshot was created. */
+    boolean isMaster();
 
     /** Creates a node at {@code http://localhost:8080}, for a unit test. */
-    static HaNode of(String id, Role role) {
-        return new NodeValue(id, "test", URI.create("http://localhost:8080"), role);
+    static HaNode of(String id, boolean isMaster) {
+        return new NodeValue(id, "test", URI.create("http://localhost:8080"), isMaster);
     }
 }

@@ -4,8 +4,10 @@ import java.time.Instant;
 import org.hatask.internal.value.Events;
 
 /**
- * Reports that this node's failure detector has changed the status of a node, which may be this node itself. Published on this node
- * only. Each node evaluates its own calls, so two nodes may report different statuses for the same node.
+ * Reports that the health of a member has changed, which may be this node itself. Every member starts as {@link Status#UP}. A new reason
+ * for the same status causes no event, and a change that lasts less than a second can be missed.
+ *
+ * <p>Published on this node only. Each node also evaluates its own calls, so two nodes may report different statuses for the same node.
  */
 public interface NodeHealthChangedEvent {
 
@@ -29,19 +31,13 @@ public interface NodeHealthChangedEvent {
         return new Events.NodeHealthChanged(node, before, after, reason, since);
     }
 
-    /** Classifies the health of a node. If too many nodes are unhealthy, they receive calls nevertheless. */
+    /** Classifies the health of a node. A node that is not up can still get work if too few other nodes are up. */
     public enum Status {
-        /** The node is healthy and receives its normal share of calls. */
+        /** The node has no known fault. It may be overloaded, or in the first two minutes of its startup. */
         UP,
-        /** The node could not be reached, and receives only an occasional trial call until one succeeds. */
-        UNREACHABLE,
-        /** Too many calls to the node were slow or got no response. The node is excluded for a period. */
-        SICK,
-        /** A task on the node still runs after its timeout. The node is excluded until that task finishes. */
-        SUSPECT,
-        /** The node receives a few calls, whose outcomes decide whether it has recovered. Ends after 30 s without a call. */
-        PROBING,
-        /** The node has recovered and receives a growing share of calls. */
-        RAMPING
+        /** The node is slow, has a stuck task, keeps failing a task, or is not ready. */
+        UNHEALTHY,
+        /** This node cannot connect to the node, or misses its heartbeats. */
+        UNREACHABLE
     }
 }

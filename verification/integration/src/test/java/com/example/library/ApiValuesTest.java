@@ -168,7 +168,7 @@ class ApiValuesTest {
                 MasterElectedEvent.of("n1", 2, now, "start"),
                 MasterGainedEvent.of(2),
                 MasterLostEvent.of(2, "stop"),
-                NodeHealthChangedEvent.of(node, Status.UP, Status.SICK, "slow", now),
+                NodeHealthChangedEvent.of(node, Status.UP, Status.UNHEALTHY, "slow", now),
                 NodeJoinedEvent.of(node),
                 NodeLeftEvent.of(node),
                 PartitionsGainedEvent.of(Map.of("books/1", 2L), "start"),

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.ReportListener;
@@ -87,7 +87,7 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
                 "ha.breaker.state",
                 "1 for the current health status of a peer, according to this node",
                 "state",
-                Status.values(),
+                BreakerStatus.values(),
                 (source, status) -> Meters.oneIf(source.status(id) == status)));
         if (!id.equals(view.get().self().id())) {
             meters.add(ofPeer.gauge(
@@ -104,11 +104,11 @@ public final class PeerMeters implements MeterBinder, ClusterListener, ReportLis
         peer.meters().put(registry, meters);
     }
 
-    private Status status(String id) {
+    private BreakerStatus status(String id) {
         return view.get()
                 .member(id)
                 .map(node -> healthGate.condition(node).status())
-                .orElse(Status.UNREACHABLE);
+                .orElse(BreakerStatus.UNREACHABLE);
     }
 
     private int pending(String id) {

@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -52,12 +51,12 @@ final class NodeBreaker {
 
     private static final long SLOW_NANOS = NodeBreakers.SLOW_CALL_THRESHOLD.toNanos();
 
-    private static final StatusWithReason UP = new StatusWithReason(Status.UP, null);
-    private static final StatusWithReason UNREACHABLE =
-            new StatusWithReason(Status.UNREACHABLE, "the last connection attempt failed or heartbeats are missing");
+    private static final StatusWithReason UP = new StatusWithReason(BreakerStatus.UP, null);
+    private static final StatusWithReason UNREACHABLE = new StatusWithReason(
+            BreakerStatus.UNREACHABLE, "the last connection attempt failed or heartbeats are missing");
 
-    /** A health status with its reason, which is null for {@link Status#UP}. */
-    record StatusWithReason(Status status, @Nullable String reason) {}
+    /** A health status with its reason, which is null for {@link BreakerStatus#UP}. */
+    record StatusWithReason(BreakerStatus status, @Nullable String reason) {}
 
     private final Node node;
     private final CircuitBreaker breaker;
@@ -158,7 +157,7 @@ final class NodeBreaker {
             return true;
         }
         synchronized (this) {
-            return isAvailable() && (health.status() != Status.RAMPING || consumeShare());
+            return isAvailable() && (health.status() != BreakerStatus.RAMPING || consumeShare());
         }
     }
 
@@ -180,7 +179,7 @@ final class NodeBreaker {
 
     /** Checks for the common case without taking the monitor. */
     private boolean isHealthy() {
-        return health.status() == Status.UP && breaker.getState() == State.CLOSED;
+        return health.status() == BreakerStatus.UP && breaker.getState() == State.CLOSED;
     }
 
     private boolean consumeShare() {
@@ -205,15 +204,15 @@ final class NodeBreaker {
         if (breakerState == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
             // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
             update(breaker::transitionToOpenState, null);
-        } else if (health.status() == Status.SICK && breakerState == State.OPEN) {
+        } else if (health.status() == BreakerStatus.SICK && breakerState == State.OPEN) {
             update(this::halfOpenIfQuarantineIsOver, null);
         } else if (breakerState == State.HALF_OPEN && hasWaitedForProbesInVain()) {
             update(
                     breaker::transitionToClosedState,
                     new StatusWithReason(
-                            Status.RAMPING,
+                            BreakerStatus.RAMPING,
                             "there are no calls to probe it, and its share of the calls is increasing"));
-        } else if (health.status() == Status.RAMPING && sharePercent() >= 100) {
+        } else if (health.status() == BreakerStatus.RAMPING && sharePercent() >= 100) {
             update(() -> {}, UP);
         }
     }
@@ -239,21 +238,21 @@ final class NodeBreaker {
         if (!isForced()) {
             update(
                     breakerState == State.OPEN ? () -> {} : breaker::transitionToOpenState,
-                    new StatusWithReason(Status.SUSPECT, reason));
+                    new StatusWithReason(BreakerStatus.SUSPECT, reason));
         }
     }
 
     /** Lets a suspect node return through probes. */
     synchronized void clearSuspect(String reason) {
-        if (!isForced() && health.status() == Status.SUSPECT) {
-            update(breaker::transitionToHalfOpenState, new StatusWithReason(Status.PROBING, reason));
+        if (!isForced() && health.status() == BreakerStatus.SUSPECT) {
+            update(breaker::transitionToHalfOpenState, new StatusWithReason(BreakerStatus.PROBING, reason));
         }
     }
 
     /** Starts a quarantine, unless one is running. */
     synchronized void quarantine(String reason) {
-        if (!isForced() && health.status() != Status.SICK) {
-            update(breaker::transitionToOpenState, new StatusWithReason(Status.SICK, reason));
+        if (!isForced() && health.status() != BreakerStatus.SICK) {
+            update(breaker::transitionToOpenState, new StatusWithReason(BreakerStatus.SICK, reason));
         }
     }
 
@@ -265,7 +264,7 @@ final class NodeBreaker {
                 breaker.transitionToOpenState();
                 breaker.transitionToHalfOpenState();
             };
-            update(halfOpen, new StatusWithReason(Status.PROBING, reason));
+            update(halfOpen, new StatusWithReason(BreakerStatus.PROBING, reason));
             excluded = true;
         }
     }
@@ -345,7 +344,7 @@ final class NodeBreaker {
         return unreachable ? UNREACHABLE : health;
     }
 
-    private static State stateFor(Status status) {
+    private static State stateFor(BreakerStatus status) {
         return switch (status) {
             case SUSPECT, SICK -> State.OPEN;
             case PROBING -> State.HALF_OPEN;
@@ -355,16 +354,17 @@ final class NodeBreaker {
 
     private StatusWithReason statusAfter(State before) {
         return switch (breakerState) {
-            case FORCED_OPEN -> new StatusWithReason(Status.SICK, "its circuit breaker was forced open by an operator");
-            case OPEN -> new StatusWithReason(Status.SICK, describeBadCalls(before));
+            case FORCED_OPEN ->
+                new StatusWithReason(BreakerStatus.SICK, "its circuit breaker was forced open by an operator");
+            case OPEN -> new StatusWithReason(BreakerStatus.SICK, describeBadCalls(before));
             case HALF_OPEN ->
                 new StatusWithReason(
-                        Status.PROBING,
+                        BreakerStatus.PROBING,
                         before == State.OPEN ? "its quarantine is over; the cause was: " + health.reason() : "");
             case CLOSED ->
                 before == State.HALF_OPEN
                         ? new StatusWithReason(
-                                Status.RAMPING, "the probes succeeded, and its share of the calls is increasing")
+                                BreakerStatus.RAMPING, "the probes succeeded, and its share of the calls is increasing")
                         : UP;
             case DISABLED, METRICS_ONLY -> UP;
         };

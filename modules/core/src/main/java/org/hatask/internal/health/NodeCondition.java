@@ -1,7 +1,6 @@
 package org.hatask.internal.health;
 
 import java.time.Instant;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,4 +10,4 @@ import org.jspecify.annotations.Nullable;
  * @param reason why the node is not up, as a clause without a final period; null while the node is up
  * @param since when the status last changed, by this node's clock
  */
-public record NodeCondition(Status status, @Nullable String reason, Instant since) {}
+public record NodeCondition(BreakerStatus status, @Nullable String reason, Instant since) {}

@@ -16,7 +16,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -273,7 +272,8 @@ public final class NodeHealth implements NodeHealthGate {
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
         if (!callsInFlight.isEmpty()
-                || publishedConditions.values().stream().anyMatch(condition -> condition.status() != Status.UP)) {
+                || publishedConditions.values().stream()
+                        .anyMatch(condition -> condition.status() != BreakerStatus.UP)) {
             idleSleep.wake();
         }
     }
@@ -296,7 +296,8 @@ public final class NodeHealth implements NodeHealthGate {
                     String reason = "calls of task " + task.name() + " wait for a thread";
                     found.computeIfAbsent(
                             node.incarnation(),
-                            key -> overloads.getOrDefault(key, new NodeCondition(Status.UP, reason, clock.instant())));
+                            key -> overloads.getOrDefault(
+                                    key, new NodeCondition(BreakerStatus.UP, reason, clock.instant())));
                 }
             }
         }
@@ -308,14 +309,15 @@ public final class NodeHealth implements NodeHealthGate {
         HealthReport report = latest.get(node.incarnation());
         return report != null
                 && report.overloaded().contains(task.nameOn(node))
-                && condition(node).status() != Status.UNREACHABLE;
+                && condition(node).status() != BreakerStatus.UNREACHABLE;
     }
 
     private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
         boolean hasChoice = task.role() == Role.ANY || task.role() == Role.WORKER;
         return hasChoice
                 && EligibleNodes.all(view.get(), task)
-                        .anyMatch(node -> condition(node).status() == Status.UP && !isOverloaded(node, task, latest));
+                        .anyMatch(node ->
+                                condition(node).status() == BreakerStatus.UP && !isOverloaded(node, task, latest));
     }
 
     private void syncMembers() {
@@ -454,7 +456,7 @@ public final class NodeHealth implements NodeHealthGate {
         String incarnation = breaker.node().incarnation();
         for (StatusWithReason next : breaker.drainStatuses()) {
             NodeCondition before = publishedConditions.computeIfAbsent(
-                    incarnation, key -> new NodeCondition(Status.UP, null, clock.instant()));
+                    incarnation, key -> new NodeCondition(BreakerStatus.UP, null, clock.instant()));
             boolean changed = before.status() != next.status();
             NodeCondition after =
                     new NodeCondition(next.status(), next.reason(), changed ? clock.instant() : before.since());
@@ -470,7 +472,7 @@ public final class NodeHealth implements NodeHealthGate {
     @Override
     public NodeCondition condition(Node node) {
         NodeCondition known = publishedConditions.get(node.incarnation());
-        return known != null ? known : new NodeCondition(Status.UP, null, Instant.EPOCH);
+        return known != null ? known : new NodeCondition(BreakerStatus.UP, null, Instant.EPOCH);
     }
 
     /** Returns the reason and the start of an overload that delays this node's calls to the given node, or null. */

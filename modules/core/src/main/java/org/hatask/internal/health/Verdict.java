@@ -9,7 +9,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -212,7 +211,7 @@ public final class Verdict {
     }
 
     public boolean isReachable(Node node) {
-        return breakers.condition(node).status() != Status.UNREACHABLE;
+        return breakers.condition(node).status() != BreakerStatus.UNREACHABLE;
     }
 
     /** Drops the streaks of the nodes that have left. */

@@ -8,7 +8,6 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.hatask.MasterGainedEvent;
 import org.hatask.MasterLostEvent;
-import org.hatask.NodeHealthChangedEvent;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
@@ -17,6 +16,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.SickTask;
 import org.hatask.internal.value.Events;
@@ -154,8 +154,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
                 : partitions.stream().map(Partition::toString).sorted().collect(Collectors.joining(", "));
     }
 
-    /** Logs and publishes a change in the health of a node, as observed by this node. */
-    public void healthChanged(ClusterView view, Node node, NodeCondition before, NodeCondition after) {
+    /** Logs a change of a node's circuit breaker. */
+    public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
         String reason = after.reason() == null ? "the node is healthy" : after.reason();
         log.atLevel(needsWarning(after.status()) && !needsWarning(before.status()) ? Level.WARN : Level.INFO)
                 .log(
@@ -165,15 +165,13 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
                         after.status(),
                         before.status(),
                         reason);
-        publish(new Events.NodeHealthChanged(
-                LocalCluster.toHaNode(view, node), before.status(), after.status(), reason, after.since()));
     }
 
     /**
      * A healthy node is unreachable for a moment if the first dial of a starting process is slow. A node that stays
      * unreachable causes a warning of its own, either about its links or about its departure.
      */
-    private static boolean needsWarning(NodeHealthChangedEvent.Status status) {
+    private static boolean needsWarning(BreakerStatus status) {
         return switch (status) {
             case SICK, SUSPECT -> true;
             case UP, RAMPING, PROBING, UNREACHABLE -> false;

@@ -7,7 +7,6 @@ import java.util.OptionalLong;
 import org.hatask.HaCluster;
 import org.hatask.HaNode;
 import org.hatask.HaPartition;
-import org.hatask.Role;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
@@ -46,7 +45,7 @@ public final class LocalCluster implements HaCluster {
     @Override
     public HaNode self() {
         Node self = cluster.view().self();
-        return new NodeValue(self.id(), self.incarnation(), self.uri(), role());
+        return new NodeValue(self.id(), self.incarnation(), self.uri(), isMaster());
     }
 
     @Override
@@ -112,8 +111,7 @@ public final class LocalCluster implements HaCluster {
         return view.members().stream().map(node -> toHaNode(view, node)).toList();
     }
 
-    static HaNode toHaNode(ClusterView view, Node node) {
-        return new NodeValue(
-                node.id(), node.incarnation(), node.uri(), view.isMaster(node) ? Role.MASTER : Role.WORKER);
+    public static HaNode toHaNode(ClusterView view, Node node) {
+        return new NodeValue(node.id(), node.incarnation(), node.uri(), view.isMaster(node));
     }
 }

@@ -216,7 +216,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 cluster.state()::view,
                 node -> transport.isReachable(node),
                 () -> HealthReports.latest(self(), executor, watchdog.state(), transport.links()),
-                new HealthReports(cluster.eventThread, cluster.state(), cluster.events()),
+                new HealthReports(cluster.eventThread, cluster.events()),
                 System::nanoTime,
                 Clock.systemUTC(),
                 idleSleep);

@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.HealthListener;
@@ -19,10 +18,10 @@ import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.protocol.NodeReport;
 
 /**
- * Connects failure detection to the links and the application. Builds and reads the reports in the heartbeats, and
- * publishes health changes on the event thread, with the cluster view at the time of publication.
+ * Connects failure detection to the links and the log. Builds and reads the reports in the heartbeats, and
+ * logs health changes on the event thread.
  */
-record HealthReports(Executor eventExecutor, ClusterState cluster, ClusterEvents events) implements HealthListener {
+record HealthReports(Executor eventExecutor, ClusterEvents events) implements HealthListener {
 
     /** Returns the report for the next heartbeat of this node. */
     static NodeReport own(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
@@ -58,7 +57,7 @@ record HealthReports(Executor eventExecutor, ClusterState cluster, ClusterEvents
 
     @Override
     public void healthChanged(Node node, NodeCondition before, NodeCondition after) {
-        publish(() -> events.healthChanged(cluster.view(), node, before, after));
+        publish(() -> events.healthChanged(node, before, after));
     }
 
     @Override

@@ -3,7 +3,9 @@ package org.hatask.internal.node;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.hatask.OffRole;
 import org.hatask.Role;
@@ -24,8 +26,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Publishes the marks of this node in its member record and in the log, and lists the marks of all members for the status. {@link
- * Verdict} defines the terms. The monitor of this object guards the fields.
+ * Publishes the marks of this node in its member record and in the log, and lists the marks of all members for the status and the
+ * {@link HealthEvents}. {@link Verdict} defines the terms. The monitor of this object guards the fields.
  */
 public final class MarkPublisher {
 
@@ -44,6 +46,8 @@ public final class MarkPublisher {
     private final OwnMarks marks;
     private final IdleSleep idleSleep;
     private final List<Consumer<List<VisibleMark>>> listeners = new ArrayList<>();
+    private final Map<String, List<VisibleMark>> findingsByIncarnation = new LinkedHashMap<>();
+    private final HealthEvents healthEvents;
     private boolean started;
     private long nextWriteAt = System.nanoTime();
     private long nextRefreshAt = nextWriteAt;
@@ -60,6 +64,7 @@ public final class MarkPublisher {
         this.context = context;
         this.idleSleep = idleSleep;
         marks = new OwnMarks(verdict, masterTasks);
+        healthEvents = new HealthEvents(verdict.breakers(), engine.cluster().events());
         fitness = new ApplicationFitness(context, this::tick, idleSleep);
         context.addApplicationListener(fitness);
     }
@@ -76,10 +81,19 @@ public final class MarkPublisher {
     /** Updates the marks, except during a shutdown, when every application refuses traffic. Called by the health timer. */
     synchronized void tick() {
         ClusterView view = engine.cluster().state().view();
-        if (!started || context.isClosed() || view.self().state() == NodeState.DRAINING) {
-            return;
-        }
         long now = System.nanoTime();
+        boolean isActive = started && !context.isClosed();
+        if (isActive && view.self().state() != NodeState.DRAINING) {
+            updateOwnMarks(view, now);
+        }
+        if (isActive && now - nextRefreshAt >= 0) {
+            nextRefreshAt = now + WRITE_PAUSE.toNanos();
+            refreshFindings();
+        }
+        healthEvents.publishChanges(view, findingsByIncarnation);
+    }
+
+    private void updateOwnMarks(ClusterView view, long now) {
         String stuck = engine.watchdog().state().suspect();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
@@ -98,10 +112,6 @@ public final class MarkPublisher {
             nextWriteAt = startingHasChanged ? now : now + WRITE_PAUSE.toNanos();
             engine.cluster().state().updateSelf(self -> self.withMarks(after));
             engine.cluster().membership().publishSelf();
-        }
-        if (now - nextRefreshAt >= 0) {
-            nextRefreshAt = now + WRITE_PAUSE.toNanos();
-            refreshFindings();
         }
     }
 
@@ -122,9 +132,12 @@ public final class MarkPublisher {
     private void refreshFindings() {
         ClusterView view = engine.cluster().state().view();
         List<VisibleMark> before = own(findings);
-        findings = view.members().stream()
-                .flatMap(node -> findingsOn(node.isSameProcessAs(view.self()) ? view.self() : node, view).stream())
-                .toList();
+        findingsByIncarnation.clear();
+        for (Node member : view.members()) {
+            Node node = member.isSameProcessAs(view.self()) ? view.self() : member;
+            findingsByIncarnation.put(node.incarnation(), findingsOn(node, view));
+        }
+        findings = findingsByIncarnation.values().stream().flatMap(List::stream).toList();
         List<VisibleMark> after = own(findings);
         after.stream()
                 .filter(finding -> !before.contains(finding))

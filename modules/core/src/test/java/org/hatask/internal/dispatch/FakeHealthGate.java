@@ -5,10 +5,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealthGate;
 import org.jspecify.annotations.Nullable;
@@ -40,11 +40,11 @@ public final class FakeHealthGate implements NodeHealthGate {
     @Override
     public NodeCondition condition(Node node) {
         if (unreachable.contains(node.id())) {
-            return new NodeCondition(Status.UNREACHABLE, "a test says so", Instant.EPOCH);
+            return new NodeCondition(BreakerStatus.UNREACHABLE, "a test says so", Instant.EPOCH);
         }
         return unhealthy.contains(node.id())
-                ? new NodeCondition(Status.SICK, "a test says so", Instant.EPOCH)
-                : new NodeCondition(Status.UP, null, Instant.EPOCH);
+                ? new NodeCondition(BreakerStatus.SICK, "a test says so", Instant.EPOCH)
+                : new NodeCondition(BreakerStatus.UP, null, Instant.EPOCH);
     }
 
     @Override

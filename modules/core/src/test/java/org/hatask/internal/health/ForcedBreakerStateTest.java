@@ -1,8 +1,8 @@
 package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.hatask.NodeHealthChangedEvent.Status.SICK;
-import static org.hatask.NodeHealthChangedEvent.Status.UP;
+import static org.hatask.internal.health.BreakerStatus.SICK;
+import static org.hatask.internal.health.BreakerStatus.UP;
 import static org.hatask.internal.health.HealthFixture.BROKE;
 import static org.hatask.internal.health.HealthFixture.QUOTE;
 import static org.hatask.internal.health.HealthFixture.SUCCEEDED;

@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -184,7 +183,7 @@ final class HealthFixture implements HealthListener {
         return this;
     }
 
-    Status status(String id) {
+    BreakerStatus status(String id) {
         return health.condition(node(id)).status();
     }
 

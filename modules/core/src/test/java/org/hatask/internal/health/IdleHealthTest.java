@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.health.HealthFixture.QUOTE;
 import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
 
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 
@@ -35,7 +34,7 @@ class IdleHealthTest {
     void theTimerIsAwakeUntilASickNodeHasReturnedWithoutAnyCall() throws InterruptedException {
         fixture.makeSick("n2");
 
-        while (fixture.status("n2") != Status.UP) {
+        while (fixture.status("n2") != BreakerStatus.UP) {
             assertThat(sleeps()).isFalse();
             fixture.advanceSeconds(10);
         }
@@ -59,8 +58,8 @@ class IdleHealthTest {
         fixture.health.resumeAfterSleep();
         fixture.health.tick();
 
-        assertThat(fixture.status("n2")).isEqualTo(Status.UP);
+        assertThat(fixture.status("n2")).isEqualTo(BreakerStatus.UP);
         assertThat(sleeps()).isFalse();
-        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(Status.UNREACHABLE);
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(BreakerStatus.UNREACHABLE);
     }
 }

@@ -1,10 +1,10 @@
 package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.hatask.NodeHealthChangedEvent.Status.PROBING;
-import static org.hatask.NodeHealthChangedEvent.Status.SICK;
-import static org.hatask.NodeHealthChangedEvent.Status.SUSPECT;
-import static org.hatask.NodeHealthChangedEvent.Status.UP;
+import static org.hatask.internal.health.BreakerStatus.PROBING;
+import static org.hatask.internal.health.BreakerStatus.SICK;
+import static org.hatask.internal.health.BreakerStatus.SUSPECT;
+import static org.hatask.internal.health.BreakerStatus.UP;
 import static org.hatask.internal.health.HealthFixture.BROKE;
 import static org.hatask.internal.health.HealthFixture.QUOTE;
 

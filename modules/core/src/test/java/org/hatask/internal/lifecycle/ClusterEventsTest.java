@@ -11,11 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.hatask.MasterGainedEvent;
 import org.hatask.MasterLostEvent;
-import org.hatask.NodeHealthChangedEvent.Status;
-import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -94,10 +93,9 @@ class ClusterEventsTest {
         Node node = aNode("n1", "a").build();
 
         events.healthChanged(
-                new ClusterState(node, Runnable::run).view(),
                 node,
-                new NodeCondition(Status.UP, null, Instant.EPOCH),
-                new NodeCondition(Status.UNREACHABLE, "slow", Instant.EPOCH));
+                new NodeCondition(BreakerStatus.UP, null, Instant.EPOCH),
+                new NodeCondition(BreakerStatus.UNREACHABLE, "slow", Instant.EPOCH));
 
         assertThat(output.getAll().lines().filter(line -> line.contains("is UNREACHABLE (was UP): slow")))
                 .singleElement()

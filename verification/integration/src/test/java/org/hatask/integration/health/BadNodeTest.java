@@ -16,6 +16,8 @@ import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.HaException;
 import org.hatask.HaTask;
+import org.hatask.NodeHealthChangedEvent;
+import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.SnoozeException;
@@ -48,6 +50,7 @@ import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Profile;
+import org.springframework.context.event.EventListener;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
@@ -192,7 +195,14 @@ class BadNodeTest {
     @Boot.ImportDataSource
     @ImportAutoConfiguration({HaEndpointAutoConfiguration.class, HaTaskStoreAutoConfiguration.class})
     @Import({Desk.class, Accounts.class, Jobs.class, Reader.class, Nightly.class, CacheLoader.class})
-    static class Application {}
+    static class Application {
+        final List<NodeHealthChangedEvent> healthEvents = new CopyOnWriteArrayList<>();
+
+        @EventListener
+        void on(NodeHealthChangedEvent event) {
+            healthEvents.add(event);
+        }
+    }
 
     @BeforeEach
     void reset(HaTestCluster started) {
@@ -246,10 +256,40 @@ class BadNodeTest {
         assertThat(results(200, jobs::once)).filteredOn("failed"::equals).hasSizeBetween(10, 20);
         awaitConcern("n2 is FAILING", "jobs.once", "IllegalStateException");
         assertThat(report().members()).map(node -> node.health().status()).containsExactly("UP", "FAILING");
+        await().atMost(TestNodes.TIMEOUT)
+                .untilAsserted(() -> assertThat(healthEvents("n1"))
+                        .anySatisfy(event -> assertThat(event).contains("n2 is UNHEALTHY", "IllegalStateException")));
 
         BROKEN.clear();
         await().atMost(TestNodes.TIMEOUT).until(() -> results(4, desk::retried).contains("n2"));
         await().atMost(TestNodes.TIMEOUT).until(() -> results(4, jobs::once).contains("n2"));
+    }
+
+    @Test
+    void eachNodePublishesOneEventWhenANodeBecomesUnreadyAndOneWhenItRecovers() {
+        startTwoNodes();
+
+        AvailabilityChangeEvent.publish(cluster.node("n2").context(), ReadinessState.REFUSING_TRAFFIC);
+        await().atMost(TestNodes.TIMEOUT)
+                .until(() ->
+                        !healthEvents("n1").isEmpty() && !healthEvents("n2").isEmpty());
+        String reason = report().members().get(1).health().reason();
+        AvailabilityChangeEvent.publish(cluster.node("n2").context(), ReadinessState.ACCEPTING_TRAFFIC);
+
+        assertThat(reason).contains("REFUSING_TRAFFIC");
+        for (String node : List.of("n1", "n2")) {
+            await().atMost(TestNodes.TIMEOUT)
+                    .untilAsserted(() -> assertThat(healthEvents(node))
+                            .containsExactly("n2 is UNHEALTHY: " + reason, "n2 is UP: the node is healthy"));
+        }
+    }
+
+    /** Leaves out the events of a slow first connection. */
+    private List<String> healthEvents(String node) {
+        return cluster.node(node).bean(Application.class).healthEvents.stream()
+                .filter(event -> event.before() == Status.UNHEALTHY || event.after() == Status.UNHEALTHY)
+                .map(event -> event.node().id() + " is " + event.after() + ": " + event.reason())
+                .toList();
     }
 
     @Test

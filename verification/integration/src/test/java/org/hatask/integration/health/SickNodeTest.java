@@ -28,6 +28,7 @@ import org.hatask.TaskTimeoutException;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -171,7 +172,7 @@ class SickNodeTest {
         throw new AssertionError(report.toString());
     }
 
-    private static boolean hasStatus(String node, Status status) {
+    private static boolean hasStatus(String node, BreakerStatus status) {
         return health("n1", node).path("status").asText().equals(status.name());
     }
 
@@ -204,11 +205,11 @@ class SickNodeTest {
             });
             // While the node is sick, all calls go to other nodes, except for probes that confirm the sickness.
             await().until(() ->
-                    hasStatus("n3", Status.SICK) && share(30).keySet().size() == 2);
+                    hasStatus("n3", BreakerStatus.SICK) && share(30).keySet().size() == 2);
 
             Desk.SLOW.remove("n3");
             healed.countDown();
-            await().until(() -> hasStatus("n3", Status.UP));
+            await().until(() -> hasStatus("n3", BreakerStatus.UP));
         } finally {
             stopped.set(true);
             callers.shutdown();
@@ -221,8 +222,8 @@ class SickNodeTest {
         await().untilAsserted(() -> assertThat(nodes.node("n1").bean(Listener.class).heard.stream()
                         .filter(event -> event.node().id().equals("n3"))
                         .map(NodeHealthChangedEvent::after))
-                .startsWith(Status.SICK, Status.PROBING)
-                .endsWith(Status.RAMPING, Status.UP));
+                .startsWith(Status.UNHEALTHY)
+                .endsWith(Status.UNHEALTHY, Status.UP));
     }
 
     @Test
@@ -256,7 +257,7 @@ class SickNodeTest {
         caller.join(30_000);
         await().until(() -> {
             quote();
-            return hasStatus(stuckNode, Status.UP);
+            return hasStatus(stuckNode, BreakerStatus.UP);
         });
     }
 

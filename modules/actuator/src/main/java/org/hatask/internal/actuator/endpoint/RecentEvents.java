@@ -13,8 +13,6 @@ import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.internal.actuator.report.GroupReporter;
 import org.hatask.internal.actuator.report.HaReport;
-import org.hatask.internal.actuator.status.Finding;
-import org.hatask.internal.actuator.status.FindingListener;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
@@ -33,7 +31,7 @@ import org.springframework.context.event.EventListener;
  * view contains only the current state. Also logs a warning for an unexpected departure. Any thread may write and
  * read. The monitor of this object guards the state.
  */
-public final class RecentEvents implements ClusterListener, FindingListener {
+public final class RecentEvents implements ClusterListener {
 
     private static final Logger log = LoggerFactory.getLogger(RecentEvents.class);
 
@@ -200,15 +198,6 @@ public final class RecentEvents implements ClusterListener, FindingListener {
                 HaReport.EventKind.HEALTH,
                 event.node().id(),
                 "is " + event.after() + ", was " + event.before() + (healthy ? "" : ": " + event.reason()));
-    }
-
-    /** Records the marks that the status shows, because the member records also have tasks that fail on every node. */
-    @Override
-    public void onChange(Finding finding, boolean ended) {
-        if (finding.cause() == Finding.Cause.MARK) {
-            String text = ended ? finding.text().replaceFirst("^is ", "is no longer ") : finding.text();
-            add(HaReport.EventKind.HEALTH, finding.node(), text);
-        }
     }
 
     @EventListener

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
-import org.hatask.NodeHealthChangedEvent.Status;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.VisibleMark;
@@ -133,7 +133,7 @@ public final class MemberReporter {
 
     private HaReport.HealthInfo health(Node node, List<VisibleMark> findings) {
         NodeCondition condition = health.condition(node);
-        boolean getsCalls = condition.status() == Status.UP || condition.status() == Status.RAMPING;
+        boolean getsCalls = condition.status() == BreakerStatus.UP || condition.status() == BreakerStatus.RAMPING;
         NodeCondition overload = getsCalls ? health.overload(node) : null;
         return findings.stream()
                 .filter(finding -> getsCalls && finding.node().equals(node.id()))

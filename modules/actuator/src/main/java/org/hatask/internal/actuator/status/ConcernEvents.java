@@ -12,13 +12,11 @@ import org.hatask.internal.value.Events;
 public final class ConcernEvents {
 
     private final Consumer<? super ConcernEvent> publisher;
-    private final FindingListener listener;
     private Map<String, Finding> findingsById = Map.of();
 
     /** @param publisher must neither block nor throw */
-    public ConcernEvents(Consumer<? super ConcernEvent> publisher, FindingListener listener) {
+    public ConcernEvents(Consumer<? super ConcernEvent> publisher) {
         this.publisher = publisher;
-        this.listener = listener;
     }
 
     void publishChanges(Status status) {
@@ -58,6 +56,5 @@ public final class ConcernEvents {
                 subject.scheduleId(),
                 subject.batchId(),
                 subject.component()));
-        listener.onChange(finding, ended);
     }
 }

@@ -16,7 +16,6 @@ import java.util.Set;
 import org.hatask.HaNode;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.NodeHealthChangedEvent.Status;
-import org.hatask.Role;
 import org.hatask.TaskReassignedEvent;
 import org.hatask.TaskState;
 import org.hatask.internal.actuator.report.HaReport;
@@ -68,7 +67,7 @@ class RecentEventsTest {
     }
 
     private void health(Node node, Status before, Status after, String reason) {
-        HaNode judged = new NodeValue(node.id(), node.incarnation(), node.uri(), Role.WORKER);
+        HaNode judged = new NodeValue(node.id(), node.incarnation(), node.uri(), false);
         events.on(NodeHealthChangedEvent.of(judged, before, after, reason, now));
     }
 
@@ -285,7 +284,7 @@ class RecentEventsTest {
                 .satisfies(event -> assertThat(event.count()).isEqualTo(1000));
 
         for (int i = 0; i < 200; i++) {
-            health(n2, Status.UP, Status.SICK, "reason " + i);
+            health(n2, Status.UP, Status.UNHEALTHY, "reason " + i);
         }
         assertThat(events.events())
                 .hasSize(RecentEvents.MAX_EVENTS)

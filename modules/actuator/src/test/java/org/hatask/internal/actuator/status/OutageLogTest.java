@@ -26,8 +26,7 @@ class OutageLogTest {
 
     private Status status = OUTAGE;
     private final List<ConcernEvent> events = new ArrayList<>();
-    private final OutageLog log =
-            new OutageLog(() -> status, new ConcernEvents(events::add, (finding, ended) -> {}), any -> {});
+    private final OutageLog log = new OutageLog(() -> status, new ConcernEvents(events::add), any -> {});
 
     private static Status status(Finding... findings) {
         return new Status(Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING);
