@@ -76,7 +76,7 @@ public final class ValueCopier {
         }
     }
 
-    /** Returns the outcome of a local attempt in the form in which a remote outcome would arrive. */
+    /** Copies the result of a local attempt. An exception is not copied; in a blocking call, it gets the caller's stack frames. */
     public Outcome copyOutcome(TaskDefinition task, Outcome outcome) {
         if (outcome instanceof Outcome.Failed failed && !task.async()) {
             appendCallerFrames(failed.error());
