@@ -6,8 +6,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decides which sick nodes are excluded. A node is <em>sick</em> if too many calls to it are slow or unanswered, and an
- * <em>excluded</em> node gets no calls; see {@link NodeHealth}.
+ * Decides which sick nodes are excluded.
  *
  * <p>Excluding too many nodes would do more harm than the failure. If more than half of the nodes look sick, the cause
  * is probably a shared dependency or this node itself, so no node is excluded. This state is called panic. Stateless.

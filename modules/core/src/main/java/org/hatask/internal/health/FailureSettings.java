@@ -3,7 +3,7 @@ package org.hatask.internal.health;
 import java.time.Duration;
 
 /**
- * The thresholds at which a node becomes sick, and the timing of its recovery. {@link NodeHealth} defines the terms.
+ * The thresholds at which a node becomes sick, and the timing of its recovery.
  *
  * @param badRate the percentage of slow or unanswered calls in the window at which a node becomes sick, 1 to 100
  * @param window the length of the sliding window, in whole seconds and at least one second

@@ -3,7 +3,7 @@ package org.hatask.internal.health;
 import org.hatask.internal.cluster.Node;
 
 /**
- * Receives the changes that {@link NodeHealth} detects, in order. That class defines the terms. Called on the thread
+ * Receives the changes that {@link NodeHealth} detects, in order. Called on the thread
  * that detects the change, and must not block.
  */
 public interface HealthListener {

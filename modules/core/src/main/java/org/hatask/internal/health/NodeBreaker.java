@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether one node may get calls, with a Resilience4j circuit breaker. A restarted node (a new incarnation)
- * gets a new instance. {@link NodeHealth} defines the terms sick, suspect, excluded, quarantine, probe and ramp. The
+ * gets a new instance. The {@linkplain org.hatask.internal.health package} defines the terms. The
  * circuit breaker is closed for a healthy or ramping node, open for a sick or suspect node, and half-open during
  * probes. A <em>forced</em> state is a state that only an operator sets and ends. The monitor of this object guards all
  * state.

@@ -32,15 +32,8 @@ import org.jspecify.annotations.Nullable;
  * Keeps calls away from unhealthy nodes. Tracks the health of all cluster members, including this node, by the outcomes
  * of calls, the members' own reports and their reachability.
  *
- * <p>A node is <em>sick</em> if too many calls to it are slow or unanswered, and <em>suspect</em> if it reports a stuck
- * task, which is a task that keeps running long after its timeout ({@link StuckTaskWatchdog}). A sick node is
- * <em>excluded</em>, which means that it gets no calls, within the limits of the {@link ExclusionGuard}. After a waiting
- * time, the <em>quarantine</em>, a few calls test the node as <em>probes</em>. If they succeed, the node <em>ramps
- * up</em>: its share of the calls grows back to normal. An <em>incarnation</em> is one run of a node, from its start to
- * its stop.
- *
- * <p>A node is <em>overloaded</em> with a task while calls wait for a thread there, although the runs are not slow. This
- * time does not make a call slow, unless another node has room for the call: a weak node must still lose its share.
+ * <p>The {@linkplain org.hatask.internal.health package} defines the terms. Waiting for a thread makes a call slow only if
+ * another node has room for the call, so that a weak node still loses its share.
  *
  * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
  * call counts as slow without a timer of its own. A call in flight or a member that is not up prevents the {@link

@@ -8,8 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the dispatcher, which chooses the node for each task call, select healthy nodes before an attempt, and record
- * the outcome afterwards. A node is <em>ramping up</em> while its share of the calls grows back to normal after a
- * recovery.
+ * the outcome afterwards.
  *
  * <p>Implementations are thread-safe, fast and non-blocking, because every call uses them, including local calls. The
  * filter methods may return an empty list, and return the given list itself if all nodes pass.

@@ -13,8 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects task executions (attempts) on this node that keep running although they were interrupted at their timeout.
  * Five seconds after the timeout, such an attempt is <em>overdue</em> and is reported in heartbeats. Ten seconds after
- * the timeout, the attempt is <em>stuck</em>. Unless {@link OverdueTaskAttribution} attributes the problem to the task,
- * this node is then <em>suspect</em>: the {@link Verdict} treats the node as unfit until the attempt has finished.
+ * the timeout, the attempt is <em>stuck</em>.
  *
  * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
  */

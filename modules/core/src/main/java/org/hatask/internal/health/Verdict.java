@@ -23,10 +23,8 @@ import org.jspecify.annotations.Nullable;
  * Answers whether a node should run a task now. Calls, claims, schedules and the status ask this class, and the elections read
  * the {@link NodeMarks} that are published from it.
  *
- * <p>A node has up to two <em>marks</em> for a task: the node is unfit or starting, and the task, or one task after another,
- * keeps failing there. {@link MasterTaskWatch} judges {@code MASTER} tasks instead. The node is
- * <em>excluded</em> from the task while a reachable alternative has less severe marks. So a task that fails everywhere excludes no node,
- * and one node always remains. A <em>trial</em> is an attempt that tests whether a failing node has recovered. The circuit breakers
+ * <p>The {@linkplain org.hatask.internal.health package} defines the terms. A node is excluded only while a reachable
+ * alternative has less severe marks. So a task that fails everywhere excludes no node, and one node always remains. The circuit breakers
  * of {@link NodeHealth} then choose among the remaining nodes, because a slow node is better than a failing one.
  *
  * <p>Thread-safe. Has no thread, and does not block.

@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mark that an operator should see; {@link Verdict} defines the terms. The component names are JSON keys.
+ * A mark that an operator should see. The component names are JSON keys.
  *
  * @param node the id of the marked node
  * @param task the failing task; null if the mark applies to all tasks

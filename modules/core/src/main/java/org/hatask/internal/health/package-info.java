@@ -1,6 +1,61 @@
 /**
- * Detects slow, stuck and unreachable nodes from the outcomes of calls and from heartbeats, and keeps calls away from those nodes.
- * {@link org.hatask.internal.health.NodeHealth} is the entry point, and {@code docs/design.md} describes the rules.
+ * Detects bad nodes, and keeps work away from those nodes. An <em>excluded</em> node does not get the work in question.
+ *
+ * <p>Each node decides the verdicts from unreachable to overloaded for its own calls, in {@code NodeHealth}. The other verdicts are
+ * <em>marks</em>, which a node publishes about itself in its member record. {@code Verdict} applies the marks to work of all kinds.
+ *
+ * <table>
+ *   <caption>The verdicts on a node</caption>
+ *   <tr><th>verdict <th>evidence <th>effect <th>end
+ *   <tr><th>unreachable ({@code NodeBreaker})
+ *       <td>Connections have failed, or heartbeats have been missing, for 1s. Never a draining node.
+ *       <td>Gets calls only to try a new connection, or if no node is reachable.
+ *       <td>A heartbeat arrives over an open link.
+ *   <tr><th>sick ({@code NodeBreaker})
+ *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
+ *           a long timeout.
+ *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
+ *       <td>Probing follows after a waiting time, the <em>quarantine</em>.
+ *   <tr><th>forced open ({@code NodeBreakers})
+ *       <td>An operator has forced the circuit breaker open.
+ *       <td>Shown as sick. Gets no calls, not even as the last resort.
+ *       <td>The operator changes the state.
+ *   <tr><th>suspect ({@code StuckTaskWatchdog})
+ *       <td>A task still runs 5s after its timeout, and {@code OverdueTaskAttribution} attributes this to the node.
+ *       <td>Like sick.
+ *       <td>Probing follows when the task has finished.
+ *   <tr><th>probing ({@code NodeBreaker})
+ *       <td>The node was sick or suspect, also before a restart.
+ *       <td>Like sick, but gets five calls as <em>probes</em>.
+ *       <td>Sick again if too many probes are bad. Otherwise ramping, also after 30s without a probe.
+ *   <tr><th>ramping ({@code NodeBreaker})
+ *       <td>Probing has found no fault.
+ *       <td>Its share of the calls grows from 10 to 100 percent.
+ *       <td>After the length of the first quarantine.
+ *   <tr><th>overloaded ({@code NodeHealth})
+ *       <td>Calls wait for a thread although the runs are not slow, and no other node has room.
+ *       <td>This time does not make a call slow.
+ *       <td>The evidence ends.
+ *   <tr><th>starting ({@code OwnMarks})
+ *       <td>The application has not finished its startup.
+ *       <td>The last resort for work and new masterships.
+ *       <td>The application is ready.
+ *   <tr><th>unfit ({@code OwnMarks})
+ *       <td>The application is unready or broken, or the task of a suspect node still runs 10s after its timeout.
+ *       <td>Like starting.
+ *       <td>The evidence ends.
+ *   <tr><th>failing ({@code FailureStreak})
+ *       <td>An {@code ANY} or {@code WORKER} task has failed 10 times in a row, or 30 times if it often fails. For
+ *           all these tasks: 20 failures in a row, counting at most 5 for each task.
+ *       <td>Excluded from the task while another node has less severe marks ({@code Verdict}). Gets an occasional
+ *           attempt as a <em>trial</em>.
+ *       <td>An attempt succeeds. Without attempts, the mark expires after a minute or more.
+ *   <tr><th>handing over ({@code OwnMarks}, {@code HandOverCauses})
+ *       <td>The node has been unfit for 5s. Or a {@code MASTER} task keeps timing out while none succeeds. Or {@code
+ *           MASTER} tasks keep failing, and so does an {@code ANY} task that works elsewhere.
+ *       <td>Gives its elected masterships to a fit member, if there is one.
+ *       <td>The evidence ends. The node stays the last resort in elections for 10s to 5 minutes.
+ * </table>
  */
 @NullMarked
 package org.hatask.internal.health;

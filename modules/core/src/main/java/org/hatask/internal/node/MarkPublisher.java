@@ -27,7 +27,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * Publishes the marks of this node in its member record and in the log, and lists the marks of all members for the status and the
- * {@link HealthEvents}. {@link Verdict} defines the terms. The monitor of this object guards the fields.
+ * {@link HealthEvents}. The package {@code health} defines the terms. The monitor of this object guards the fields.
  */
 public final class MarkPublisher {
 
