@@ -24,4 +24,10 @@ public record LinkInfo(
         int pending,
         int serving,
         Instant lastSeen,
-        @Nullable NodeReport report) {}
+        @Nullable NodeReport report) {
+
+    /** Returns the peer's uptime in milliseconds at the report, or -1. Unlike {@link #lastSeen}, this value orders the reports of two links. */
+    public long reportedAt() {
+        return report == null ? -1 : report.uptimeMillis();
+    }
+}

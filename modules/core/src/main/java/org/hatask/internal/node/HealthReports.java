@@ -38,9 +38,7 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
             Node self, TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
-            if (link.report() != null) {
-                latest.merge(link.incarnation(), link, (a, b) -> a.lastSeen().isAfter(b.lastSeen()) ? a : b);
-            }
+            latest.merge(link.incarnation(), link, (a, b) -> a.reportedAt() > b.reportedAt() ? a : b);
         }
         List<HealthReport> reports = new ArrayList<>();
         reports.add(new HealthReport(

@@ -107,10 +107,9 @@ public final class MemberReporter {
 
     private static @Nullable NodeReport lastReport(Node node, List<LinkInfo> links) {
         return links.stream()
-                .filter(link -> link.nodeId().equals(node.id())
-                        && link.incarnation().equals(node.incarnation())
-                        && link.report() != null)
-                .max(Comparator.comparing(LinkInfo::lastSeen))
+                .filter(link ->
+                        link.nodeId().equals(node.id()) && link.incarnation().equals(node.incarnation()))
+                .max(Comparator.comparingLong(LinkInfo::reportedAt))
                 .map(LinkInfo::report)
                 .orElse(null);
     }
