@@ -120,25 +120,28 @@ public record Schedule(
 
     /** Applies the settings of the application. An operator's override stays in effect, with the new start and end. */
     Schedule withSettings(List<Timing> timings, Misfire newMisfire, RunTemplate newTemplate, Instant now) {
-        return edit(draft -> {
+        List<Timing> override = declaredTimings == null ? null : timetable.timings();
+        return withTimings(timings, override, now).edit(draft -> {
             draft.misfire = newMisfire;
             draft.template = newTemplate;
-            draft.declaredTimings = declaredTimings == null ? null : timings;
-            List<Timing> wanted = declaredTimings == null ? timings : withBoundsOf(timings, timetable.timings());
-            draft.timetable = timetable.withTimings(wanted, now, hasRun(RunKind.PLANNED));
         });
     }
 
-    /** Applies an operator's override, or with null removes it. The times that an override has skipped are not caught up. */
+    /** Applies an operator's override, or with null removes it. */
     Schedule withOverride(@Nullable Timing timing, Instant now) {
         List<Timing> ofApplication = Objects.requireNonNullElse(declaredTimings, timetable.timings());
-        List<Timing> wanted = timing == null
-                ? ofApplication
-                : withBoundsOf(ofApplication, List.of(withZoneOf(ofApplication, timing)));
-        Timetable current = declaredTimings == null ? timetable : timetable.withoutReplacedTimes(now);
+        return withTimings(ofApplication, timing == null ? null : List.of(withZoneOf(ofApplication, timing)), now);
+    }
+
+    /** A change back catches up on the times in between only after the rollback of a deployment, not after a put or an override. */
+    private Schedule withTimings(List<Timing> ofApplication, @Nullable List<Timing> override, Instant now) {
+        List<Timing> wanted = override == null ? ofApplication : withBoundsOf(ofApplication, override);
+        boolean mayBeRollback = identity.isDeclared() && declaredTimings == null;
+        Timetable current =
+                mayBeRollback || wanted.equals(timetable.timings()) ? timetable : timetable.withoutReplacedTimes(now);
         return edit(draft -> {
             draft.timetable = current.withTimings(wanted, now, hasRun(RunKind.PLANNED));
-            draft.declaredTimings = timing == null ? null : ofApplication;
+            draft.declaredTimings = override == null ? null : ofApplication;
         });
     }
 

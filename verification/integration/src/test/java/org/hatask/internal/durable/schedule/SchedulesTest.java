@@ -762,6 +762,36 @@ class SchedulesTest {
     }
 
     @Test
+    void aPutOfTheFormerTimingMakesUpForNothing() {
+        TaskDefinition task = Tasks.of(Often.class, "each");
+        Timing rarely = Timing.atRate(Duration.ofDays(14));
+        Schedules node = node();
+        put(node, task, "a", dailyUntil("20T02:00"), "[]");
+        put(node, task, "a", rarely, "[]");
+        Schedule before = only("each");
+        database.now = at("10T12:00");
+
+        put(node, task, "a", rarely, "[]");
+        assertThat(only("each")).isEqualTo(before);
+        assertThat(put(node, task, "a", dailyUntil("20T02:00"), "[]").nextTime())
+                .isEqualTo(at("11T02:00"));
+    }
+
+    @Test
+    void theEndOfAScheduleDoesNotHideThatItsLastRunHasFailed() {
+        Schedules node = node();
+        put(node, Tasks.of(Jobs.class, "nightly"), "a", dailyUntil("02T02:00"), "[]");
+        database.now = at("02T02:00");
+        begin("nightly");
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
+        scheduler().poll(List.of());
+        assertThat(store.failedRuns("nightly", 10)).hasSize(1);
+
+        assertThat(node.dismiss("nightly", "a").orElseThrow().ended()).isTrue();
+        assertThat(store.failedRuns("nightly", 10)).isEmpty();
+    }
+
+    @Test
     void anOverrideFollowsTheStartAndTheEndOfTheApplication() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         Schedules node = node();
