@@ -174,14 +174,11 @@ public final class DurableTaskCommands {
             reads.journal().deleteCheckpoint(id);
         }
         boolean cancels = verb.equals("cancel");
+        String rule = cancels
+                ? "a finished task cannot be cancelled, unless it has an unresolved failure."
+                : "only a FAILED, PARKED or unreadable task can be retried. To repeat a succeeded or cancelled task, use 'rerun'.";
         TaskRecord changed = orConflict(() -> cancels ? commands.cancel(id) : commands.retry(id))
-                .orElseThrow(
-                        () -> new RequestException(
-                                409,
-                                "The task is " + find(id).state() + ": "
-                                        + (cancels
-                                                ? "a finished task cannot be cancelled, unless it has an unresolved failure."
-                                                : "only a FAILED, PARKED or unreadable task can be retried. To repeat a succeeded or cancelled task, use 'rerun'.")));
+                .orElseThrow(() -> new RequestException(409, "The task is " + find(id).state() + ": " + rule));
         return new TaskResponse(
                 changed.state() == TaskState.RUNNING
                         ? "The attempt on node " + changed.view().node() + " was asked to stop."

@@ -71,8 +71,9 @@ public record TaskQuery(
 
     /** Returns whether the task belongs in the list. */
     public boolean matches(TaskRecord candidate) {
+        Instant failedAt = candidate.failedAt();
         return (anyKey == null || candidate.hasKey(anyKey))
-                && (failedFrom == null || candidate.hasFailedSince(failedFrom))
+                && (failedFrom == null || (failedAt != null && !failedAt.isBefore(failedFrom)))
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
                 && (after == null || after.isBefore(timeOf(candidate), candidate.id()));

@@ -205,11 +205,6 @@ public record TaskRecord(
         return anyKey.equals(flow.key()) || anyKey.equals(idempotencyKey);
     }
 
-    /** Returns whether the task has an unresolved failure of this time or a later time. */
-    public boolean hasFailedSince(Instant time) {
-        return failedAt != null && !failedAt.isBefore(time);
-    }
-
     /** Returns whether an operator can retry the task. */
     public boolean allowsRetry() {
         return state == TaskState.FAILED || state == TaskState.PARKED || isUnreadable();
