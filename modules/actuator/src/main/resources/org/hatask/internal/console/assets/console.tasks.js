@@ -140,7 +140,7 @@ function fullSlots({ waitingForSlots }, name) {
   const tools = link(url('tasks', { state: RUNNING }), 'Show the running tasks');
   return waiting.length > 0 && section({ id: 'slots', title: 'The slots are full', tools },
     h('p', null, `Due tasks of ${waiting.join(', ')} wait for a slot. To run more at a time, raise the slots of the task or ha.durable.slots, or add nodes.`),
-    h('small', null, 'This node counts only its own slots exactly. Another node counts as full while it runs any stored task.'));
+    h('small', null, 'This node counts only its own slots exactly. For another node, it compares the running tasks with its own number of slots.'));
 }
 
 // ---- Errors

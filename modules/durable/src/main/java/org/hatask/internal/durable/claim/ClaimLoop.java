@@ -164,7 +164,12 @@ public final class ClaimLoop implements AttemptRunner.Listener {
                 .map(TaskDefinition::name)
                 .filter(this::hasSlot)
                 .collect(Collectors.toSet());
-        return new WorkerStatus(namesWithFreeSlot, claimedTasks.overdueNames(), claimFailure, runner.writeFailure());
+        return new WorkerStatus(
+                claimedTasks::slotCount,
+                namesWithFreeSlot,
+                claimedTasks.overdueNames(),
+                claimFailure,
+                runner.writeFailure());
     }
 
     /** Returns whether this node claims the tasks with this name or former name when it has a free slot. */

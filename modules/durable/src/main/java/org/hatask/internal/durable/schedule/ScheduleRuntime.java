@@ -11,8 +11,8 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.durable.watch.LimitCheck;
 import org.hatask.internal.durable.watch.StalledSchedule;
+import org.hatask.internal.durable.watch.StandstillDetector;
 import org.hatask.internal.durable.watch.WatchedSchedules;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.ClaimedTask;
@@ -154,7 +154,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     }
 
     @Override
-    public List<StalledSchedule> findStalled(LimitCheck limits) {
-        return stalled.find(limits);
+    public List<StalledSchedule> findStalled(StandstillDetector standstills) {
+        return stalled.find(standstills);
     }
 }

@@ -15,9 +15,9 @@ import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.durable.watch.LimitCheck;
 import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.durable.watch.Standstill;
+import org.hatask.internal.durable.watch.StandstillDetector;
 
 /**
  * Finds the stored schedules whose times pass without a run: the run keeps failing, no node starts the run, or nothing submits the next run.
@@ -47,7 +47,7 @@ final class StalledSchedules {
     }
 
     /** Makes one check, and returns at most one schedule for each task. */
-    List<StalledSchedule> find(LimitCheck limits) {
+    List<StalledSchedule> find(StandstillDetector standstills) {
         Instant now = store.now();
         Instant threshold = now.minus(Standstill.PATIENCE);
         List<Schedule> page = store.schedules().poll(threshold, "", PAGE_SIZE);
@@ -81,7 +81,7 @@ final class StalledSchedules {
                     seen.put(identity, schedule.version());
                     isStalled = hasWaitedBefore(schedule)
                             && times.isFarBehind(now)
-                            && waitsWithoutReason(run, threshold, limits);
+                            && waitsWithoutReason(run, threshold, standstills);
                 }
             }
             if (isStalled) {
@@ -98,11 +98,11 @@ final class StalledSchedules {
     }
 
     /** Returns whether the run has been due since the threshold, and no limit explains the wait. */
-    private static boolean waitsWithoutReason(TaskRecord run, Instant threshold, LimitCheck limits) {
+    private static boolean waitsWithoutReason(TaskRecord run, Instant threshold, StandstillDetector standstills) {
         // An interrupted run keeps its due time.
         TaskAttempt last = run.lastAttempt();
         Instant since =
                 last == null || last.endedAt() == null ? run.dueAt() : StoredTimes.later(run.dueAt(), last.endedAt());
-        return !since.isAfter(threshold) && !limits.mayHold(run, since);
+        return !since.isAfter(threshold) && !standstills.limitMayHold(run, since);
     }
 }

@@ -37,11 +37,11 @@ import org.jspecify.annotations.Nullable;
  * if the same task has been first for {@link Standstill#PATIENCE}, and no check has found a reason to wait. The reasons are full slots, a
  * limit and an order. An attempt that has outlasted its timeout is no reason.
  *
- * <p>Every node checks the whole cluster, but has only the number of its own slots. So another node counts as full while it runs any task.
+ * <p>Every node checks the whole cluster, but has only the number of its own slots. So any task that runs on another node prevents a report.
  *
- * <p>One thread calls {@link #check} and owns the state; any thread may read the result and call {@link #mayHold}.
+ * <p>One thread calls {@link #check} and owns the state; any thread may read the result and call {@link #limitMayHold}.
  */
-public final class StandstillDetector implements LimitCheck {
+public final class StandstillDetector {
 
     /** A task that has waited for another node is reported no sooner than this after the end of that wait. */
     private static final Duration TIME_TO_CLAIM = Duration.ofSeconds(5);
@@ -183,9 +183,8 @@ public final class StandstillDetector implements LimitCheck {
                 new Standstill(stalled, isTotal(stalled, worker, now), worker.claimFailure(), writeFailure, List.of());
     }
 
-    /** Applies the rule for the first task of a name to any due task, with the facts of the last check. */
-    @Override
-    public boolean mayHold(TaskRecord task, Instant since) {
+    /** Returns whether a limit may hold a task that has been due since the given time. Uses the facts of the last check. */
+    public boolean limitMayHold(TaskRecord task, Instant since) {
         List<TaskLimit> taskLimits = ClusterLimits.applyingTo(registry.names(task.task()), limits.effective());
         Observation last = observation;
         return !taskLimits.isEmpty()

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.watch;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.TaskLimit;
@@ -60,7 +61,7 @@ final class WaitReasons {
      * @param nodes the members that should claim the task
      */
     boolean hasReason(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
-        return areFull(nodes, task, self)
+        return mayAllBeFull(nodes, task, self)
                 || running.stream()
                         .anyMatch(other -> other.id().equals(task.flow().predecessor()))
                 || isHeldByLimit(task, limits);
@@ -76,16 +77,29 @@ final class WaitReasons {
      * task with a limit needs the evidence of this node's own slots.
      */
     boolean waitsForSlot(TaskRecord task, List<TaskLimit> limits, List<Node> nodes, Node self) {
-        return areFull(nodes, task, self)
+        return mayAllBeFull(nodes, task, self)
+                && nodes.stream().allMatch(node -> node.isSameProcessAs(self) || runsEnoughToFill(node, task))
                 && (limits.isEmpty() || nodes.stream().anyMatch(self::isSameProcessAs))
                 && !isHeldByLimit(task, limits);
     }
 
-    private boolean areFull(List<Node> nodes, TaskRecord task, Node self) {
-        return !nodes.isEmpty() && nodes.stream().allMatch(node -> isFull(node, task, self));
+    /** Assumes that the other node has as many slots as this node. */
+    private boolean runsEnoughToFill(Node node, TaskRecord task) {
+        String name = registry.currentName(task.task());
+        Map<String, Integer> ownSlots = registry.ownSlots();
+        long inSameSlots = running.stream()
+                .filter(other -> node.id().equals(other.lastNode()))
+                .map(other -> registry.currentName(other.task()))
+                .filter(other -> ownSlots.containsKey(name) ? other.equals(name) : !ownSlots.containsKey(other))
+                .count();
+        return !hasAllRunning || inSameSlots >= worker.slots().applyAsInt(name);
     }
 
-    private boolean isFull(Node node, TaskRecord task, Node self) {
+    private boolean mayAllBeFull(List<Node> nodes, TaskRecord task, Node self) {
+        return !nodes.isEmpty() && nodes.stream().allMatch(node -> mayBeFull(node, task, self));
+    }
+
+    private boolean mayBeFull(Node node, TaskRecord task, Node self) {
         String name = registry.currentName(task.task());
         boolean hasRoom = node.isSameProcessAs(self)
                 && (worker.namesWithFreeSlot().contains(name)

@@ -11,5 +11,5 @@ public interface WatchedSchedules {
     List<Duration> recentDurations(TaskRecord run);
 
     /** Returns the schedules whose times pass without a run, at most one for each task. Only one thread may call this method. */
-    List<StalledSchedule> findStalled(LimitCheck limits);
+    List<StalledSchedule> findStalled(StandstillDetector standstills);
 }

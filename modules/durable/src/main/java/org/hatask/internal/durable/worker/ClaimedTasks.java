@@ -243,7 +243,8 @@ public final class ClaimedTasks {
         return barred;
     }
 
-    private int slotCount(String name) {
+    /** Returns how many tasks of this name may run at a time while no other task runs. */
+    public int slotCount(String name) {
         int slots = ownSlots.getOrDefault(name, concurrency);
         NodeConcurrency limit = limits.apply(name);
         return limit == null ? slots : Math.min(slots, limit.limit());

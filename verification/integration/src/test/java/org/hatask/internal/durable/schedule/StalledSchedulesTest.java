@@ -115,7 +115,7 @@ class StalledSchedulesTest {
             now = now.plusSeconds(10);
             standstills.check(
                     new StandstillDetector.Backlog(store.waiting(), store.paused(), Set.of()),
-                    new WorkerStatus(Set.of(), Set.of(), null, null));
+                    new WorkerStatus(name -> 1, Set.of(), Set.of(), null, null));
             found = detector.find(standstills);
         }
         return found.stream().map(StalledSchedule::task).toList();

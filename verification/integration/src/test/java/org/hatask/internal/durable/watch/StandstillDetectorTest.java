@@ -49,6 +49,9 @@ class StandstillDetectorTest {
         @HaTask(delivery = Delivery.DURABLE, timeout = "1m")
         public void export() {}
 
+        @HaTask(delivery = Delivery.DURABLE, slots = 2)
+        public void print() {}
+
         @HaTask(delivery = Delivery.DURABLE, limit = @Limit(concurrency = 1))
         public void single() {}
 
@@ -64,9 +67,10 @@ class StandstillDetectorTest {
 
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private final TaskStore store = stores.openWithClock(() -> now);
-    private final TaskRegistry registry = new TaskRegistry(Stream.of("mail", "export", "single", "slow", "book")
-            .map(name -> Tasks.of(Jobs.class, name))
-            .toList());
+    private final TaskRegistry registry =
+            new TaskRegistry(Stream.of("mail", "export", "print", "single", "slow", "book")
+                    .map(name -> Tasks.of(Jobs.class, name))
+                    .toList());
     private final Node n1 = aNode("n1", "i1").build().withTaskStore(true);
     private final Node n2 = aNode("n2", "i2").build().withTaskStore(true);
     private final ClusterState cluster = new ClusterState(n1, Runnable::run);
@@ -76,7 +80,7 @@ class StandstillDetectorTest {
             cluster::view,
             new Verdict(cluster::view, new FakeHealthGate(), System::nanoTime),
             new ClusterLimits(store, registry, cluster::view, () -> {}));
-    private WorkerStatus worker = new WorkerStatus(Set.of(), Set.of(), null, null);
+    private WorkerStatus worker = new WorkerStatus(name -> 1, Set.of(), Set.of(), null, null);
     private Set<String> paused = Set.of();
 
     StandstillDetectorTest() {
@@ -114,7 +118,7 @@ class StandstillDetectorTest {
     }
 
     private void failClaims() {
-        worker = new WorkerStatus(Set.of(), Set.of(), new StoreFailure(now, now, "rejected"), null);
+        worker = new WorkerStatus(name -> 1, Set.of(), Set.of(), new StoreFailure(now, now, "rejected"), null);
     }
 
     @Test
@@ -226,14 +230,15 @@ class StandstillDetectorTest {
         assertThat(detector.standstill().total()).isFalse();
 
         StoreFailure lasting = new StoreFailure(now, now.plusSeconds(30), "rejected");
-        detector.onUnreadableBacklog(new WorkerStatus(Set.of(), Set.of(), lasting, null));
+        detector.onUnreadableBacklog(new WorkerStatus(name -> 1, Set.of(), Set.of(), lasting, null));
 
         assertThat(detector.standstill().total()).isTrue();
     }
 
     @Test
     void outcomesThatCannotBeStoredAreATotalStandstillAlsoWithoutADueTask() {
-        worker = new WorkerStatus(Set.of(), Set.of(), null, new StoreFailure(now, now.plusSeconds(30), "rejected"));
+        worker = new WorkerStatus(
+                name -> 1, Set.of(), Set.of(), null, new StoreFailure(now, now.plusSeconds(30), "rejected"));
 
         assertThat(stalledAfter(10)).isEmpty();
         assertThat(detector.standstill().writeFailure()).isEqualTo(worker.writeFailure());
@@ -258,9 +263,9 @@ class StandstillDetectorTest {
         start("y", "n2");
         assertThat(stalledAfter(60)).isEmpty();
 
-        worker = new WorkerStatus(Set.of(), Set.of("bean.mail"), null, null);
+        worker = new WorkerStatus(name -> 1, Set.of(), Set.of("bean.mail"), null, null);
         assertThat(stalledAfter(40)).containsExactly("a");
-        worker = new WorkerStatus(Set.of("bean.mail"), Set.of(), null, null);
+        worker = new WorkerStatus(name -> 1, Set.of("bean.mail"), Set.of(), null, null);
         assertThat(stalledAfter(10)).containsExactly("a");
     }
 
@@ -280,7 +285,7 @@ class StandstillDetectorTest {
         stalledAfter(10);
         assertThat(detector.waitingForSlots()).containsExactly("bean.book", "bean.mail");
 
-        worker = new WorkerStatus(Set.of("bean.mail"), Set.of(), null, null);
+        worker = new WorkerStatus(name -> 1, Set.of("bean.mail"), Set.of(), null, null);
         stalledAfter(10);
         assertThat(detector.waitingForSlots()).containsExactly("bean.book", "bean.export");
 
@@ -291,6 +296,26 @@ class StandstillDetectorTest {
         Stream.of("a", "limited", "ordered", "justDue").forEach(this::run);
         stalledAfter(10);
         assertThat(detector.waitingForSlots()).isEmpty();
+    }
+
+    @Test
+    void anotherNodeIsFullOnlyWithEnoughTasksInTheSameSlots() {
+        worker = new WorkerStatus(name -> 2, Set.of(), Set.of(), null, null);
+        submit("mail", "here", "mail1", "mail2", "mail3");
+        submit("print", "print1", "print2", "print3");
+        start("here", "n1");
+        start("mail1", "n2");
+        start("print1", "n2");
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).isEmpty();
+
+        start("print2", "n2");
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).containsExactly("bean.print");
+
+        start("mail2", "n2");
+        stalledAfter(10);
+        assertThat(detector.waitingForSlots()).containsExactly("bean.mail", "bean.print");
     }
 
     @Test
