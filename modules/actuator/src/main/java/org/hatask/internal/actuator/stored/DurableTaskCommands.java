@@ -72,10 +72,9 @@ public final class DurableTaskCommands {
             }
             return pauseOrResume(verb, filter.task());
         }
-        if (!List.of("run", "cancel", "retry", "restart", "rerun", "dismiss", "delete")
-                .contains(verb)) {
-            throw invalid(
-                    "'action' must be one of run, cancel, retry, restart, rerun, dismiss, delete, pause, resume.");
+        List<String> verbs = List.of("run", "cancel", "retry", "restart", "rerun", "dismiss", "delete");
+        if (!verbs.contains(verb)) {
+            throw invalid("'action' must be one of " + String.join(", ", verbs) + ", pause, resume.");
         }
         if (id == null && !verb.equals("restart") && !verb.equals("rerun")) {
             return changeAll(BulkChange.Action.valueOf(verb.toUpperCase(Locale.ROOT)), filter);
