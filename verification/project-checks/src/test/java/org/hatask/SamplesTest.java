@@ -29,6 +29,7 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.support.Documentation;
 import org.hatask.support.Documentation.Sample;
+import org.hatask.support.jdbc.Scripts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.context.properties.bind.BindHandler;
@@ -42,12 +43,10 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.io.ByteArrayResource;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabase;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseBuilder;
 import org.springframework.jdbc.datasource.embedded.EmbeddedDatabaseType;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.w3c.dom.Element;
 import org.w3c.dom.NodeList;
 import org.xml.sax.InputSource;
@@ -176,8 +175,7 @@ class SamplesTest {
                 .generateUniqueName(true)
                 .build();
         try {
-            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/h2/V1__ha_task.sql"))
-                    .execute(database);
+            Scripts.run("h2", database);
             NamedParameterJdbcTemplate jdbc = new NamedParameterJdbcTemplate(database);
             jdbc.getJdbcTemplate().execute("CREATE ROLE app");
             for (Sample sample : samples) {

@@ -47,11 +47,14 @@ public record Schema(String prefix, boolean initialize, int version) {
 
     private static final int CURRENT_VERSION = 1;
 
-    /** An attempt can fail because a table is busy or, in H2, because another node runs the same script. */
+    /** An attempt can fail because a table is busy or, in H2, because another process runs the same script. */
     private static final int ATTEMPTS = 10;
 
     /** Limits each statement of a script, and the wait for another node that applies a script. */
     private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(2);
+
+    /** Lets one node of this JVM at a time apply a script to an embedded database. */
+    private static final Object EMBEDDED_LOCK = new Object();
 
     private static final Pattern TABLE = Pattern.compile("CREATE TABLE IF NOT EXISTS (\\S+)");
     private static final Pattern NAME = Pattern.compile("((?:INDEX|INDEX IF NOT EXISTS|CONSTRAINT) )?\\bha_");
@@ -88,7 +91,10 @@ public record Schema(String prefix, boolean initialize, int version) {
             Duration usualTimeout = connection.networkTimeout();
             connection.setNetworkTimeout(SCRIPT_TIMEOUT);
             try {
-                connection.inTransaction(this::applyNextScript);
+                // H2 has no lock that outlasts a change of a table, and two changes at once can lose the table.
+                synchronized (connection.dialect().isEmbedded() ? EMBEDDED_LOCK : connection) {
+                    connection.inTransaction(this::applyNextScript);
+                }
             } catch (SQLException e) {
                 if (++failures == ATTEMPTS || connection.isClosed()) {
                     throw e;
@@ -188,15 +194,17 @@ public record Schema(String prefix, boolean initialize, int version) {
 
     /** Returns one script with the configured prefix and without comments. */
     public String script(Dialect dialect, int number) {
+        String script = read(dialect, number).replaceAll("--.*", "").strip();
+        // The name of an index or a constraint has no schema.
+        return NAME.matcher(script)
+                .replaceAll(name -> Matcher.quoteReplacement(
+                        name.group(1) == null ? prefix : name.group(1) + StringUtils.unqualify(prefix)));
+    }
+
+    String read(Dialect dialect, int number) {
         try {
-            String script = new ClassPathResource(location(dialect, number), Schema.class.getClassLoader())
-                    .getContentAsString(StandardCharsets.UTF_8)
-                    .replaceAll("--.*", "")
-                    .strip();
-            // The name of an index or a constraint has no schema.
-            return NAME.matcher(script)
-                    .replaceAll(name -> Matcher.quoteReplacement(
-                            name.group(1) == null ? prefix : name.group(1) + StringUtils.unqualify(prefix)));
+            return new ClassPathResource(location(dialect, number), Schema.class.getClassLoader())
+                    .getContentAsString(StandardCharsets.UTF_8);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -3,25 +3,34 @@ package org.hatask.internal.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.mockito.AdditionalAnswers.delegatesTo;
+import static org.mockito.ArgumentMatchers.any;
+import static org.mockito.ArgumentMatchers.eq;
 import static org.mockito.Mockito.doAnswer;
+import static org.mockito.Mockito.doReturn;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.spy;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
+import org.hatask.support.Documentation;
 import org.hatask.support.jdbc.DatabaseServer;
+import org.hatask.support.jdbc.Scripts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,15 +42,17 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
-/** Tests the ways to apply the scripts. Each test has an empty database. The test resources add a version 2. */
+/** Tests the ways to apply the scripts. Each test has an empty database. The next version is the example of the maintenance recipe. */
 @Timeout(180)
 abstract class SchemaConformanceTest {
 
     private static final AtomicInteger DATABASES = new AtomicInteger();
     private static final int NODES = 4;
+    private static final int CURRENT = new Schema("ha_", false).version();
+    private static final int NEXT = CURRENT + 1;
 
-    final DataSource dataSource;
-    final JdbcTemplate jdbc;
+    private final DataSource dataSource;
+    private final JdbcTemplate jdbc;
     private final Database database;
 
     SchemaConformanceTest(Database database, DataSource empty) {
@@ -58,10 +69,11 @@ abstract class SchemaConformanceTest {
 
     @Test
     void flywayAppliesTheUnchangedScript(@TempDir Path migrations) throws Exception {
-        Files.write(
-                migrations.resolve("V17__ha_task.sql"),
-                new ClassPathResource("org/hatask/jdbc/" + database.dialect().scriptFolder() + "/V1__ha_task.sql")
-                        .getContentAsByteArray());
+        int number = 17;
+        for (ClassPathResource script : Scripts.in(database.dialect().scriptFolder())) {
+            Files.write(migrations.resolve("V" + number++ + "__ha_task.sql"), script.getContentAsByteArray());
+        }
+        Files.writeString(migrations.resolve("V" + number + "__ha_task.sql"), recipe());
 
         Flyway.configure()
                 .dataSource(dataSource)
@@ -69,8 +81,8 @@ abstract class SchemaConformanceTest {
                 .load()
                 .migrate();
 
-        assertThat(versions()).containsExactly(1);
-        start(false, 1);
+        assertThat(versions()).isEqualTo(upTo(NEXT));
+        start(false, NEXT);
     }
 
     @Test
@@ -81,43 +93,101 @@ abstract class SchemaConformanceTest {
         liquibase.setResourceLoader(new DefaultResourceLoader());
         liquibase.setChangeLog("classpath:org/hatask/internal/jdbc/changelog.yaml");
 
-        liquibase.afterPropertiesSet();
+        for (ClassPathResource script : Scripts.in(database.dialect().scriptFolder())) {
+            liquibase.setChangeLogParameters(Map.of("script", script.getPath()));
+            liquibase.afterPropertiesSet();
+        }
 
-        assertThat(versions()).containsExactly(1);
-        start(false, 1);
+        assertThat(versions()).isEqualTo(upTo(CURRENT));
+        start(false, CURRENT);
     }
 
     @Test
     void nodesThatStartAtOnceApplyAllVersionsInOrder() throws Exception {
-        startAtOnce(2);
+        startAtOnce(NEXT);
 
-        assertThat(versions()).containsExactly(1, 2);
+        assertThat(versions()).isEqualTo(upTo(NEXT));
     }
 
     @Test
     void aLaterVersionIsAppliedOnceAndOnlyIfAllowed() throws Exception {
-        start(true, 1);
+        start(true, CURRENT);
         jdbc.update("INSERT INTO ha_fence (name, epoch, passes) VALUES ('a', 1, 0)");
         if (database != Database.H2) {
-            assertThatThrownBy(() -> start(false, 2)).hasMessageContainingAll("has version 1", "needs version 2");
+            assertThatThrownBy(() -> start(false, NEXT))
+                    .hasMessageContainingAll("has version " + CURRENT, "needs version " + NEXT);
         }
 
-        startAtOnce(2);
+        startAtOnce(NEXT);
 
         assertThat(jdbc.queryForObject("SELECT passes FROM ha_fence", Integer.class))
                 .isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"ha_", "ops.job_"})
+    void theScriptsAndTheRecipeAreRepeatable(String prefix) throws Exception {
+        jdbc.execute("CREATE SCHEMA IF NOT EXISTS ops");
+        Schema schema = schema(prefix, true, NEXT);
+        start(dataSource, schema);
+
+        database.runScripts(dataSource, prefix);
+        try (Connection connection = dataSource.getConnection()) {
+            SqlSession.execute(
+                    connection, List.of(schema.script(database.dialect(), NEXT).split(";")));
+        }
+
+        assertThat(jdbc.queryForList("SELECT example FROM " + prefix + "task")).isEmpty();
+        assertThat(jdbc.queryForList("SELECT version FROM " + prefix + "schema", Integer.class))
+                .hasSameElementsAs(upTo(NEXT));
+    }
+
+    @Test
+    void aScriptGivesUpWhileATableIsBusyAndLeavesNoLockTimeoutOnTheConnection() throws Exception {
+        start(true, CURRENT);
+        try (Connection connection = dataSource.getConnection();
+                Connection busy = dataSource.getConnection()) {
+            DataSource pool = new SingleConnectionDataSource(connection, true);
+            new JdbcTemplate(pool)
+                    .execute(database == Database.MYSQL ? "SET lock_wait_timeout = 77" : "SET lock_timeout = 77");
+            busy.setAutoCommit(false);
+            SqlSession.execute(busy, List.of("DELETE FROM ha_task"));
+
+            assertThatThrownBy(() -> start(pool, schema("ha_", true, NEXT)))
+                    .message()
+                    .containsIgnoringCase("lock")
+                    .containsIgnoringCase("timeout");
+            assertThat(lockTimeout(connection)).isEqualTo("77");
+
+            busy.rollback();
+            start(pool, schema("ha_", true, NEXT));
+            assertThat(lockTimeout(connection)).isEqualTo("77");
+        }
+
+        assertThat(versions()).isEqualTo(upTo(NEXT));
+    }
+
+    private String lockTimeout(Connection connection) throws SQLException {
+        return SqlSession.queryText(
+                connection,
+                switch (database) {
+                    case H2 -> "SELECT LOCK_TIMEOUT()";
+                    case POSTGRESQL -> "SELECT setting FROM pg_settings WHERE name = 'lock_timeout'";
+                    case MYSQL -> "SELECT @@lock_wait_timeout";
+                });
+    }
+
     @Test
     void anOlderNodeStartsOnlyWhileItsVersionIsListed() throws Exception {
-        start(true, 2);
-        start(true, 1);
+        start(true, NEXT);
+        start(true, CURRENT);
 
-        jdbc.update("DELETE FROM ha_schema WHERE version = 1");
+        jdbc.update("DELETE FROM ha_schema WHERE version < ?", NEXT);
 
-        assertThatThrownBy(() -> start(true, 1)).hasMessageContainingAll("incompatible version 2", "needs version 1");
-        start(true, 2);
-        assertThat(versions()).containsExactly(2);
+        assertThatThrownBy(() -> start(true, CURRENT))
+                .hasMessageContainingAll("incompatible version " + NEXT, "needs version " + CURRENT);
+        start(true, NEXT);
+        assertThat(versions()).containsExactly(NEXT);
     }
 
     @ParameterizedTest
@@ -137,17 +207,18 @@ abstract class SchemaConformanceTest {
         DataSource dying = new SingleConnectionDataSource(connection, false);
         assertThatThrownBy(() -> start(dying, new Schema("ha_", true))).isInstanceOf(SQLException.class);
 
-        start(true, 1);
+        start(true, CURRENT);
 
-        assertThat(versions()).containsExactly(1);
+        assertThat(versions()).isEqualTo(upTo(CURRENT));
     }
 
     private void startAtOnce(int version) throws Exception {
         ExecutorService threads = Executors.newFixedThreadPool(NODES);
         CyclicBarrier together = new CyclicBarrier(NODES);
         Callable<Boolean> node = () -> {
+            Schema schema = schema("ha_", true, version);
             together.await();
-            start(true, version);
+            start(dataSource, schema);
             return true;
         };
         try {
@@ -159,8 +230,26 @@ abstract class SchemaConformanceTest {
         }
     }
 
-    void start(boolean initialize, int version) throws SQLException {
-        start(dataSource, new Schema("ha_", initialize, version));
+    private void start(boolean initialize, int version) throws IOException, SQLException {
+        start(dataSource, schema("ha_", initialize, version));
+    }
+
+    /** Returns a schema whose next script counts its runs, and then follows the recipe. */
+    private Schema schema(String prefix, boolean initialize, int version) throws IOException {
+        Schema schema = spy(new Schema(prefix, initialize, version));
+        doReturn("UPDATE ha_fence SET passes = passes + 1;" + recipe())
+                .when(schema)
+                .read(any(), eq(NEXT));
+        return schema;
+    }
+
+    private String recipe() throws IOException {
+        return Documentation.samples(database == Database.MYSQL ? "mysql" : "sql").stream()
+                .filter(sample -> sample.page().endsWith("maintenance.md"))
+                .findFirst()
+                .orElseThrow()
+                .text()
+                .replaceAll("\\b2\\b", String.valueOf(NEXT));
     }
 
     private void start(DataSource source, Schema schema) throws SQLException {
@@ -174,7 +263,11 @@ abstract class SchemaConformanceTest {
         }
     }
 
-    List<Integer> versions() {
+    private static List<Integer> upTo(int version) {
+        return IntStream.rangeClosed(1, version).boxed().toList();
+    }
+
+    private List<Integer> versions() {
         return jdbc.queryForList("SELECT version FROM ha_schema ORDER BY version", Integer.class);
     }
 }

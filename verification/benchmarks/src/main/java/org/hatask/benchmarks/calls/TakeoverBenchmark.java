@@ -9,8 +9,7 @@ import java.util.stream.Stream;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
-import org.springframework.core.io.ClassPathResource;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
+import org.hatask.support.jdbc.Scripts;
 
 /**
  * Measures the longest gap between completed {@code MASTER} calls when the master is killed, frozen or stopped. The callers of the
@@ -76,8 +75,7 @@ public final class TakeoverBenchmark {
 
     private static String newDatabase(PostgreSql server) throws SQLException {
         try (HikariDataSource pool = server.newDatabase(1)) {
-            new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
-                    .execute(pool);
+            Scripts.run("postgresql", pool);
             return pool.getJdbcUrl();
         }
     }

@@ -19,8 +19,8 @@ import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
 import org.hatask.benchmarks.calls.ChildProcess;
 import org.hatask.support.TestZooKeeper;
+import org.hatask.support.jdbc.Scripts;
 import org.springframework.core.io.ByteArrayResource;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 
 /**
@@ -87,10 +87,8 @@ public final class MastersBenchmark implements AutoCloseable {
 
     private MastersBenchmark(Options options) throws Exception {
         this.options = options;
-        new ResourceDatabasePopulator(
-                        new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"),
-                        new ByteArrayResource(TABLES.getBytes(StandardCharsets.UTF_8)))
-                .execute(database);
+        Scripts.run("postgresql", database);
+        new ResourceDatabasePopulator(new ByteArrayResource(TABLES.getBytes(StandardCharsets.UTF_8))).execute(database);
     }
 
     public static void run(Arguments arguments) throws Exception {

@@ -26,6 +26,7 @@ import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.support.jdbc.Scripts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -41,10 +42,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Two versions of an application choose different masters for a task that reads, modifies and writes a balance behind the fence. */
@@ -184,8 +183,7 @@ class ChangedDeclarationsTest {
     @BeforeAll
     static void createTables(DatabaseServer postgres) {
         server = postgres;
-        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
-                .execute(server.dataSource(""));
+        Scripts.run("postgresql", server.dataSource(""));
         database = new JdbcTemplate(server.dataSource(""));
         database.execute("CREATE TABLE balance AS SELECT 0 AS amount");
     }

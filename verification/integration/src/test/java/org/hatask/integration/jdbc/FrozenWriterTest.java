@@ -28,6 +28,7 @@ import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
 import org.hatask.support.jdbc.NeedsDatabase;
+import org.hatask.support.jdbc.Scripts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -38,10 +39,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
-import org.springframework.core.io.ClassPathResource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 import org.springframework.stereotype.Component;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -123,8 +122,7 @@ class FrozenWriterTest {
     @BeforeAll
     static void createTable(DatabaseServer database) {
         server = database;
-        new ResourceDatabasePopulator(new ClassPathResource("org/hatask/jdbc/postgresql/V1__ha_task.sql"))
-                .execute(server.dataSource(""));
+        Scripts.run("postgresql", server.dataSource(""));
     }
 
     @Test

@@ -95,12 +95,18 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         return "mysql";
     }
 
-    /** The network timeout ends the wait first. */
+    /**
+     * Also limits the wait for the lock of a table, because a waiting statement blocks all later statements on that table. The network
+     * timeout ends the wait for another node.
+     */
     @Override
     public Scope schemaLock(Duration timeout) {
         return new Scope(
-                List.of("DO GET_LOCK('ha_schema', " + 2 * timeout.toSeconds() + ")"),
-                List.of("DO RELEASE_LOCK('ha_schema')"));
+                List.of(
+                        "DO GET_LOCK('ha_schema', " + 2 * timeout.toSeconds() + ")",
+                        "SET @ha_lock_wait_timeout = @@lock_wait_timeout",
+                        "SET lock_wait_timeout = 1"),
+                List.of("SET lock_wait_timeout = @ha_lock_wait_timeout", "DO RELEASE_LOCK('ha_schema')"));
     }
 
     @Override

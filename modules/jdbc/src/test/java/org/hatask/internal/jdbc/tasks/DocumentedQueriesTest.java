@@ -100,7 +100,12 @@ class DocumentedQueriesTest {
             assertThat(jdbc.queryForList("SELECT id FROM ha_task_history", String.class))
                     .contains("finished");
 
-            assertThat(jdbc.queryForList(Documentation.samples(language).get(0).text()))
+            String query = Documentation.samples(language).stream()
+                    .map(Documentation.Sample::text)
+                    .filter(text -> text.contains("arguments"))
+                    .findFirst()
+                    .orElseThrow();
+            assertThat(jdbc.queryForList(query))
                     .extracting(row -> row.get("id"))
                     .containsExactlyInAnyOrder("waiting", "finished", "nul", "surrogate", "backslash");
         }
