@@ -25,12 +25,14 @@ import org.hatask.TaskContext;
 import org.hatask.TaskState;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.Boot;
+import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
@@ -45,10 +47,11 @@ import org.springframework.transaction.support.TransactionTemplate;
 @HaClusterTest(classes = DeploymentsTest.Application.class, nodes = 2, properties = "ha.coordination.type=jdbc")
 @Timeout(120)
 @Extended
+@ExtendWith(DailyCron.class)
 class DeploymentsTest {
 
     private static final String SHORT_DRAIN = "spring.lifecycle.timeout-per-shutdown-phase=1s";
-    private static final String NIGHTLY = "0 0 2 * * *";
+    private static final String OTHER_CRON = DailyCron.EXPRESSION.replaceFirst("0 0", "0 30");
     private static final List<Instant> plannedTimes = new CopyOnWriteArrayList<>();
 
     private static volatile CountDownLatch proceed;
@@ -92,7 +95,7 @@ class DeploymentsTest {
             return "posted";
         }
 
-        @Scheduled(cron = "${report.cron:" + NIGHTLY + "}", zone = "UTC")
+        @Scheduled(cron = "${report.cron:" + DailyCron.PLACEHOLDER + "}", zone = "UTC")
         @HaTask(name = "${report.name:report}", misfire = Misfire.RUN_ALL)
         public void report() throws InterruptedException {
             plannedTimes.add(TaskContext.current().scheduledTime().orElseThrow());
@@ -211,12 +214,12 @@ class DeploymentsTest {
 
     @Test
     void theScheduleTimingOfACanaryIsDroppedWhenItLeaves() {
-        cluster.add("canary", "report.cron=0 0 3 * * *");
-        await().until(() -> cron("n1").equals("0 0 3 * * *"));
+        cluster.add("canary", "report.cron=" + OTHER_CRON);
+        await().until(() -> cron("n1").equals(OTHER_CRON));
 
         cluster.stop("canary");
 
-        await().until(() -> cron("n1").equals(NIGHTLY));
+        await().until(() -> cron("n1").equals(DailyCron.EXPRESSION));
     }
 
     @Test
@@ -256,13 +259,13 @@ class DeploymentsTest {
     @Test
     void anotherApplicationOnTheSameDatabaseHasItsOwnSchedules() {
         proceed.countDown();
-        cluster.add("other", "ha.cluster=other", "report.cron=0 0 3 * * *");
+        cluster.add("other", "ha.cluster=other", "report.cron=" + OTHER_CRON);
 
         cluster.moveClock(Duration.ofDays(1));
 
         await().until(() -> plannedTimes.size() == 2);
-        assertThat(cron("n1")).isEqualTo(NIGHTLY);
-        assertThat(cron("other")).isEqualTo("0 0 3 * * *");
+        assertThat(cron("n1")).isEqualTo(DailyCron.EXPRESSION);
+        assertThat(cron("other")).isEqualTo(OTHER_CRON);
         assertThat(cluster.workers()).containsExactly(cluster.node("n1"));
     }
 

@@ -18,6 +18,7 @@ import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskOutcomeUnknownException;
+import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
 import org.hatask.support.Extended;
@@ -26,6 +27,7 @@ import org.hatask.test.HaTestCluster.Run;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -36,6 +38,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 @Timeout(120)
 @TasksInH2
 @Extended
+@ExtendWith(DailyCron.class)
 class HaClusterTestTest {
 
     private static final Duration SOON = ofSeconds(30);
@@ -94,7 +97,7 @@ class HaClusterTestTest {
             ENOUGH.join();
         }
 
-        @Scheduled(cron = "0 0 2 * * *")
+        @Scheduled(cron = DailyCron.PLACEHOLDER, zone = "UTC")
         @HaTask
         public void tidy() {}
     }

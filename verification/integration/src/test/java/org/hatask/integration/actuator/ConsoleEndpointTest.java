@@ -89,7 +89,7 @@ class ConsoleEndpointTest {
         @HaTask(name = "price")
         public void price() {}
 
-        @Scheduled(cron = "0 0 2 1 1 *")
+        @Scheduled(cron = "0 0 2 29 2 *")
         @HaTask(name = "yearly", retry = @Retry(maxAttempts = 2, delay = "1ms"))
         public void yearly() {
             if (TaskContext.current().scheduledTime().orElseThrow().equals(time(22))) {

@@ -55,7 +55,7 @@ class FailedWorkTest {
             }
         }
 
-        @Scheduled(cron = "0 0 2 1 1 *")
+        @Scheduled(cron = "0 0 2 29 2 *")
         @HaTask(name = "yearly")
         public void yearly() {
             if (broken) {

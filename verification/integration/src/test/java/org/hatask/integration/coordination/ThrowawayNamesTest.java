@@ -66,7 +66,7 @@ class ThrowawayNamesTest {
         public void book(@TaskKey String account) {}
 
         @HaTask
-        @Scheduled(cron = "0 0 3 1 1 *")
+        @Scheduled(cron = "0 0 3 29 2 *")
         public void close() {}
     }
 

@@ -107,7 +107,7 @@ class RenameTest {
         nodes.bean("n1", TaskManager.class).commands().pause("old.send");
         String waiting =
                 before.prepare("old.send", "a").idempotencyKey("a").submit().id();
-        Timing yearly = Timing.cron("0 0 0 1 1 *", ZoneOffset.UTC);
+        Timing yearly = Timing.cron("0 0 0 29 2 *", ZoneOffset.UTC);
         nodes.bean("n1", HaSchedules.class).put("old.send", "anna", yearly, "b");
 
         nodes.start("n2", RENAMED);

@@ -115,7 +115,7 @@ class RunNowTest {
             throw new IllegalStateException("no pager");
         }
 
-        @Scheduled(cron = "0 0 2 1 1 *", zone = "UTC")
+        @Scheduled(cron = "0 0 2 29 2 *", zone = "UTC")
         @HaTask
         public void yearly() {
             EVENTS.add("yearly");
@@ -261,7 +261,7 @@ class RunNowTest {
         });
         cluster.stop("n1");
         cluster.restart("n1");
-        cluster.moveClock(DAY.multipliedBy(400));
+        cluster.moveClock(DAY.multipliedBy(1500));
         schedules = cluster.node("n1").bean(HaSchedules.class);
         schedules.put("jobs.mail", "ann", Timing.atRate(DAY), "digest");
         assertThat(schedules.list(null, 100)).hasSize(2).allMatch(HaSchedule::paused);

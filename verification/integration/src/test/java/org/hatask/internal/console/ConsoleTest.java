@@ -148,7 +148,7 @@ class ConsoleTest {
             RELEASED.await();
         }
 
-        @Scheduled(cron = "0 0 2 1 1 *", zone = "UTC")
+        @Scheduled(cron = "0 0 2 29 2 *", zone = "UTC")
         @HaTask(name = "close-books")
         public void closeBooks() {
             if (BOOKS_LOCKED.get()) {
@@ -216,7 +216,7 @@ class ConsoleTest {
         @HaTask(delivery = Delivery.DURABLE)
         public void close(BatchResult batch) {}
 
-        @Scheduled(cron = "0 0 2 1 1 *", zone = "UTC")
+        @Scheduled(cron = "0 0 2 29 2 *", zone = "UTC")
         @HaTask(then = "books.close")
         public void nightly() {
             nodes.bean("batches", HaTasks.class).prepare("books.audit").submit();
@@ -1032,10 +1032,10 @@ class ConsoleTest {
 
         browser.click(button("Change close-books"));
         browser.awaitTrue("document.activeElement.matches('#confirm input')");
-        browser.type("0 30 4 1 1 *");
+        browser.type("0 30 4 29 2 *");
         browser.press("Enter");
         await().until(() -> schedules.find("close-books", "").orElseThrow().declared() != null);
-        browser.awaitText("#details", "0 30 4 1 1 *");
+        browser.awaitText("#details", "0 30 4 29 2 *");
         confirm(button("Pause close-books"));
         browser.awaitText("#details", "PAUSED");
         for (int run = 1; run <= 3; run++) {

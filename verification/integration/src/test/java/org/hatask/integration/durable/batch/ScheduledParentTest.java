@@ -13,12 +13,14 @@ import org.hatask.TaskContext;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.Boot;
+import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
@@ -32,6 +34,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         classes = ScheduledParentTest.Application.class,
         properties = {"ha.task-store.type=jdbc", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
+@ExtendWith(DailyCron.class)
 class ScheduledParentTest {
 
     static class Billing {
@@ -42,7 +45,7 @@ class ScheduledParentTest {
             this.tasks = tasks;
         }
 
-        @Scheduled(cron = "0 0 2 * * *", zone = "UTC")
+        @Scheduled(cron = DailyCron.PLACEHOLDER, zone = "UTC")
         @HaTask(name = "start", then = "finish", retry = @Retry(maxAttempts = 2, delay = "1ms"))
         public void start() {
             tasks.getObject().prepare("bill").submit();

@@ -24,6 +24,7 @@ import org.hatask.TaskRejectedException;
 import org.hatask.Timing;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.Boot;
+import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TestNodes;
 import org.hatask.support.Extended;
@@ -58,7 +59,7 @@ class ScheduledMethodsTest {
 
     static class Jobs {
 
-        @Scheduled(cron = "${book.cron:-}")
+        @Scheduled(cron = "${book.cron:-}", zone = "UTC")
         @HaTask(name = "book", retry = @Retry(retryFor = IOException.class, delay = "1ms"))
         @Transactional
         public void book() throws IOException {
@@ -69,7 +70,7 @@ class ScheduledMethodsTest {
             }
         }
 
-        @Scheduled(cron = "${book.cron:-}")
+        @Scheduled(cron = "${book.cron:-}", zone = "UTC")
         @HaTask(name = "late", timeout = "1s", retry = @Retry(delay = "1ms"))
         @Transactional
         public void late() {
@@ -144,7 +145,7 @@ class ScheduledMethodsTest {
     @Test
     void failedAttemptsRollBackWithoutATaskStoreButADirectCallFollowsSpring(HaTestCluster cluster) {
         JDBC.execute("CREATE TABLE booking (attempt INT)");
-        HaTestNode node = cluster.add("n1", "ha.task-store.type=none", "book.cron=@daily");
+        HaTestNode node = cluster.add("n1", "ha.task-store.type=none", "book.cron=" + DailyCron.EXPRESSION);
 
         cluster.moveClock(Duration.ofDays(1));
         await().atMost(TestNodes.TIMEOUT)

@@ -207,7 +207,7 @@ class SchedulesTest {
                 .extracting(HaSchedule::task)
                 .containsExactly("count-stock"));
         new TaskOperator(nodes.node("n3"))
-                .command("schedules", "change", "task=count-stock", "cron=0 0 2 * * *", "zone=UTC");
+                .command("schedules", "change", "task=count-stock", "cron=0 0 2 29 2 *", "zone=UTC");
         await().untilAsserted(() -> assertThat(schedules.find("count-stock", ""))
                 .get()
                 .satisfies(schedule ->

@@ -24,6 +24,7 @@ import org.hatask.TaskContext;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.Boot;
+import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
 import org.hatask.integration.TestNodes;
@@ -39,6 +40,7 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Value;
@@ -56,6 +58,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         properties = {"ha.task-store.type=none", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 @Extended
+@ExtendWith(DailyCron.class)
 class SchedulesWithoutStoreTest {
 
     private static final String EVERY_SECOND = "cron=* * * * * *";
@@ -78,7 +81,7 @@ class SchedulesWithoutStoreTest {
         @Value("${ha.node.id}")
         private String node;
 
-        @Scheduled(cron = "${cron:0 0 2 * * *}", zone = "UTC")
+        @Scheduled(cron = "${cron:" + DailyCron.PLACEHOLDER + "}", zone = "UTC")
         @HaTask(name = "${job.name:job}")
         public void job() throws InterruptedException {
             TaskContext context = TaskContext.current();
