@@ -398,6 +398,26 @@
       <properties>
         <maven.test.skip>true</maven.test.skip>
       </properties>
+      <build>
+        <plugins>
+          <!-- An IDE shows the Javadoc from the sources. -->
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <configuration>
+              <forceCreation>true</forceCreation>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <!-- Adds the sample and its cluster tool to the library. sample-app/cluster builds with: -Dlibrary -Psample -->
     <profile>
@@ -433,7 +453,7 @@
         <test.forks>2</test.forks>
       </properties>
     </profile>
-    <!-- Adds the sources, the Javadoc and the bill of materials. .ci/release-check builds with this profile. -->
+    <!-- Adds the Javadoc and the bill of materials to the library. .ci/release-check builds with: -Dlibrary -Prelease -->
     <profile>
       <id>release</id>
       <build>
@@ -468,21 +488,6 @@
           </plugins>
         </pluginManagement>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
-            <configuration>
-              <forceCreation>true</forceCreation>
-            </configuration>
-            <executions>
-              <execution>
-                <goals>
-                  <goal>jar-no-fork</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
