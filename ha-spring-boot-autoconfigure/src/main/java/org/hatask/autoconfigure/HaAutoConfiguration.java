@@ -61,7 +61,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClientSpecification;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 import org.springframework.context.ApplicationContext;
@@ -89,8 +88,7 @@ import org.springframework.util.function.SingletonSupplier;
 @AutoConfiguration(
         after = HaCoordinationAutoConfiguration.class,
         afterName = "org.springframework.cloud.loadbalancer.config.LoadBalancerAutoConfiguration")
-@EnableConfigurationProperties(HaProperties.class)
-@Import(HaComponentConfiguration.class)
+@Import({HaPropertiesConfiguration.class, HaComponentConfiguration.class})
 public class HaAutoConfiguration {
 
     /** Limits the startup's wait for the coordination database. With a long session timeout, a liveness probe would end the node. */

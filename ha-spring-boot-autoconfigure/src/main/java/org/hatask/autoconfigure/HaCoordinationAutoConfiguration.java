@@ -8,7 +8,6 @@ import org.hatask.internal.autoconfigure.store.CoordinationServer;
 import org.hatask.internal.autoconfigure.store.JdbcStores;
 import org.hatask.internal.coordination.memory.MemoryServer;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -22,8 +21,7 @@ import org.springframework.util.ClassUtils;
  * of one machine share an embedded ZooKeeper. A node with {@code ha.standalone=true} keeps the state in memory.
  */
 @AutoConfiguration
-@EnableConfigurationProperties(HaProperties.class)
-@Import(JdbcStoresConfiguration.class)
+@Import({HaPropertiesConfiguration.class, JdbcStoresConfiguration.class})
 public class HaCoordinationAutoConfiguration {
 
     /** Selects the store without bean conditions, which Spring AOT would fix at build time. */

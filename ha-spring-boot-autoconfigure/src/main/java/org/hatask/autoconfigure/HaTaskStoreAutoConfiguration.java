@@ -8,7 +8,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
@@ -20,8 +19,7 @@ import org.springframework.context.annotation.Lazy;
  * ha.coordination.type=jdbc}. The store is created after the application's database migrations have run.
  */
 @AutoConfiguration
-@EnableConfigurationProperties(HaProperties.class)
-@Import(JdbcStoresConfiguration.class)
+@Import({HaPropertiesConfiguration.class, JdbcStoresConfiguration.class})
 public class HaTaskStoreAutoConfiguration {
 
     /** Returns null if the node stores no tasks. The bean is lazy, because an application without durable tasks needs no store. */

@@ -143,9 +143,10 @@ final class ManagementConfigurations {
         return path == null ? "/actuator/ha" : path;
     }
 
-    /** Returns null if the console is off. A condition would be fixed at build time by Spring AOT. */
+    /** Returns null if the console is off or HA Task is excluded. A condition would be fixed at build time by Spring AOT. */
     static @Nullable ConsolePage consolePage(ApplicationContext context) {
-        if (!EndpointExposure.hasConsole(context.getEnvironment())) {
+        HaProperties properties = context.getBeanProvider(HaProperties.class).getIfAvailable();
+        if (properties == null || !EndpointExposure.hasConsole(context.getEnvironment())) {
             return null;
         }
         PathMappedEndpoints endpoints = context.getBean(PathMappedEndpoints.class);
@@ -158,7 +159,7 @@ final class ManagementConfigurations {
                             + ", which is the path of the console. Choose another base path, or set ha.console.enabled=false.");
         }
         Access access = context.getBean(EndpointAccessResolver.class).accessFor(EndpointExposure.ID, Access.READ_ONLY);
-        ConsoleProperties console = context.getBean(HaProperties.class).console();
+        ConsoleProperties console = properties.console();
         return new ConsolePage(endpoint, access == Access.UNRESTRICTED, console.showValues(), console.logUrl());
     }
 

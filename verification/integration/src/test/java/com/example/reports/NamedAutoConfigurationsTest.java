@@ -40,11 +40,12 @@ class NamedAutoConfigurationsTest {
 
     @AutoConfiguration(after = HaAutoConfiguration.class)
     @ConditionalOnBean(HaTasks.class)
-    static class Ordered {}
+    static class Late {}
 
+    /** Without a declared order, Spring Boot sorts by class name, so this class comes first. */
     @AutoConfiguration
     @ConditionalOnBean(HaTasks.class)
-    static class Unordered {}
+    static class Early {}
 
     @EnableAutoConfiguration
     static class Application {}
@@ -65,12 +66,9 @@ class NamedAutoConfigurationsTest {
     void onlyAnAutoConfigurationThatComesAfterTheEngineFindsItsBeans() {
         new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
-                        Ordered.class,
-                        Unordered.class,
-                        HaAutoConfiguration.class,
-                        HaCoordinationAutoConfiguration.class))
+                        Late.class, Early.class, HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class))
                 .withPropertyValues("ha.standalone=true")
-                .run(context -> assertThat(context).hasSingleBean(Ordered.class).doesNotHaveBean(Unordered.class));
+                .run(context -> assertThat(context).hasSingleBean(Late.class).doesNotHaveBean(Early.class));
     }
 
     @ParameterizedTest
