@@ -1465,7 +1465,10 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
         assertThat(store.claim(request("w.1", ALL, 1))).hasSize(1);
         assertThat(jdbc.queryForList("SELECT version FROM " + table + "_schema", Integer.class))
-                .containsExactly(1);
+                .containsExactlyInAnyOrderElementsOf(
+                        IntStream.rangeClosed(1, settings().schema().version())
+                                .boxed()
+                                .toList());
     }
 
     // Helpers
