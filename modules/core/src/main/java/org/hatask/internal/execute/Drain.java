@@ -10,7 +10,7 @@ import java.util.function.Predicate;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -151,8 +151,8 @@ final class Drain {
         int depth = call.details().depth();
         return depth > 0
                 && runningAttempts.stream()
-                        .filter(attempt ->
-                                attempt.hasStarted() && attempt.details().depth() < depth)
+                        .filter(attempt -> attempt.stopState().hasStarted()
+                                && attempt.details().depth() < depth)
                         .anyMatch(candidates);
     }
 
@@ -163,7 +163,8 @@ final class Drain {
     private boolean isUnfinished(RunningAttempt attempt) {
         return runningAttempts.contains(attempt)
                 && rules.scope().test(attempt)
-                && (interruptedAttempts.contains(attempt) || !attempt.ignoresStop(STOP_WAIT));
+                && (interruptedAttempts.contains(attempt)
+                        || !attempt.stopState().ignoresStop(STOP_WAIT));
     }
 
     private List<RunningAttempt> unfinishedAttempts() {
@@ -245,7 +246,7 @@ final class Drain {
                                 + " To give tasks more time, raise spring.lifecycle.timeout-per-shutdown-phase",
                         attempt.details(),
                         rules.name());
-                attempt.stop(cause);
+                attempt.stopState().stop(cause);
             }
         }
     }

@@ -13,7 +13,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
@@ -141,7 +141,7 @@ public final class Drains {
         return runningAttempts.stream()
                 .anyMatch(runningAttempt -> (runningAttempt.isDurable()
                                 || currentShutdown.initialAttempts().contains(runningAttempt))
-                        && !runningAttempt.ignoresStop(Drain.STOP_WAIT));
+                        && !runningAttempt.stopState().ignoresStop(Drain.STOP_WAIT));
     }
 
     /**
@@ -185,10 +185,10 @@ public final class Drains {
     private void stopHangingTasks(Partition partition) {
         runningAttempts.stream()
                 .filter(attempt -> attempt.isForMasterOf(partition) && isLeftToSuccessor(attempt.task()))
-                .filter(attempt -> !attempt.hasStarted()
+                .filter(attempt -> !attempt.stopState().hasStarted()
                         || (!attempt.isDurable()
                                 && Drain.isRestartable(attempt.details().task())))
-                .forEach(attempt -> attempt.stop(StopCause.MASTERSHIP_LOST));
+                .forEach(attempt -> attempt.stopState().stop(StopCause.MASTERSHIP_LOST));
     }
 
     /**
@@ -316,7 +316,7 @@ public final class Drains {
                 "Task {} stops before its next step, because this node {}. A new attempt continues with that step",
                 attempt,
                 shutdown != null ? "is shutting down" : "hands over its mastership");
-        runningAttempt.stopEarly(shutdown != null ? StopCause.SHUTDOWN : StopCause.MASTERSHIP_LOST);
+        runningAttempt.stopState().stopEarly(shutdown != null ? StopCause.SHUTDOWN : StopCause.MASTERSHIP_LOST);
     }
 
     void advance(long now) {
@@ -363,8 +363,8 @@ public final class Drains {
      */
     private boolean mayBeNestedHere(Attempt call) {
         return runningAttempts.stream()
-                .anyMatch(runningAttempt ->
-                        runningAttempt.hasStarted() && runningAttempt.details().depth() < call.depth());
+                .anyMatch(runningAttempt -> runningAttempt.stopState().hasStarted()
+                        && runningAttempt.details().depth() < call.depth());
     }
 
     /**

@@ -15,7 +15,7 @@ import org.hatask.HaException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.context.CallerContext;
-import org.hatask.internal.execute.RunningAttempt.StopCause;
+import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
 import org.hatask.internal.execute.TaskObserver.RunObserver;
 import org.hatask.internal.supervision.EngineThreads;
@@ -86,9 +86,10 @@ final class MethodCaller {
             returned = call(runningAttempt, body);
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
-            returned = new MethodResult(RunObserver.NONE, null, e, runningAttempt.stopReason());
+            returned = new MethodResult(
+                    RunObserver.NONE, null, e, runningAttempt.stopState().cause());
         } finally {
-            runningAttempt.detachThread();
+            runningAttempt.stopState().detachThread();
             threadState.clear(runningAttempt);
         }
         if (returned.error() == null
@@ -236,7 +237,7 @@ final class MethodCaller {
         boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
         // Cancelling a plain future does not stop its work, which the next task of a limit would then overlap.
         if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
-            runningAttempt.onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
+            runningAttempt.stopState().onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
         }
         // Storing the children blocks, which the thread that completes the future may not allow.
         Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;

@@ -68,7 +68,7 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
             return guard.tries().run(invocation::proceed);
         } catch (Exception | RerunError e) {
             // Ends the pause before the next try. Inner advice has already rolled back, without the flag.
-            attempt.restoreInterrupt();
+            attempt.stopState().restoreInterrupt();
             throw e;
         }
     }

@@ -8,8 +8,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
 import org.hatask.StaleEpochException;
@@ -18,6 +16,7 @@ import org.hatask.TaskStep;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
@@ -25,49 +24,21 @@ import org.springframework.util.ClassUtils;
 
 /**
  * The mutable state of an {@link Attempt} that is queued or running on this node. Also serves as the {@link
- * TaskContext} of the task's method. To <em>stop</em> an attempt means to record a {@link StopCause} and to interrupt
- * its thread; the method may ignore the interrupt and keep running.
- *
- * <p>The synchronized methods guard the thread and the stop cause. An interrupt therefore reaches the thread only
- * during this attempt, and never during the thread's next job.
+ * TaskContext} of the task's method. Its {@link StopState} owns the thread and the stop cause.
  */
 final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
-
-    /** Why an attempt was stopped. */
-    enum StopCause {
-        TIMED_OUT,
-        MASTERSHIP_LOST,
-        /** The caller has cancelled the call or no longer waits. */
-        CALLER_GAVE_UP,
-        /** The calling node has left the cluster. */
-        CALLER_GONE,
-        /** The node has lost its lease or its claim on a stored task, or gives the claim up. */
-        CLAIM_ENDED,
-        SHUTDOWN;
-
-        /** Returns whether the cause is no fault of the task and no wish of its caller, so that a stored task starts again. */
-        boolean isInterruption() {
-            return this == MASTERSHIP_LOST || this == CLAIM_ENDED || this == SHUTDOWN;
-        }
-    }
 
     private final Attempt attempt;
     private final ArgumentSource arguments;
     private final Mastership mastership;
     private final LongSupplier nanoTime;
     private final @Nullable Journal journal;
+    private final StopState stopState;
     private final long acceptedNanos;
     private volatile long startedNanos;
-    private volatile boolean started;
-    private @Nullable Thread thread;
-    private @Nullable StopCause stopCause;
-    private long stoppedNanos;
-    private boolean interruptSent;
-    private volatile boolean stoppedEarly;
     private volatile boolean finishedNewStep;
     private volatile Runnable betweenSteps = () -> {};
     private volatile boolean committedBeforeResult;
-    private @Nullable Runnable onStop;
     private @Nullable Runnable releaseSlot;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
     private volatile @Nullable Throwable engineError;
@@ -94,6 +65,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         this.mastership = mastership;
         this.nanoTime = nanoTime;
         this.journal = journal;
+        this.stopState = new StopState(nanoTime);
         this.acceptedNanos = now;
     }
 
@@ -113,12 +85,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Returns the time since the method was called, or zero while the attempt is queued. */
     Duration runningFor() {
-        return started ? Duration.ofNanos(nanoTime.getAsLong() - startedNanos) : Duration.ZERO;
-    }
-
-    /** Returns whether the method was called or is about to be called. The value does not change after a stop. */
-    boolean hasStarted() {
-        return started;
+        return stopState.hasStarted() ? Duration.ofNanos(nanoTime.getAsLong() - startedNanos) : Duration.ZERO;
     }
 
     /** Completes when the attempt has finished, never exceptionally. */
@@ -141,22 +108,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         outcome.complete(result);
     }
 
-    /** Returns the thread that runs the method now, if any. */
-    synchronized @Nullable Thread thread() {
-        return thread;
-    }
-
-    /** Returns the stack of the method as the last sentence of a log message, or an empty string if no thread runs the method. */
-    String describeStack() {
-        Thread current = thread();
-        if (current == null) {
-            return "";
-        }
-        return Stream.of(current.getStackTrace())
-                .map(frame -> System.lineSeparator() + "\tat " + frame)
-                .collect(Collectors.joining("", ". The stack of its thread " + current.getName() + " is:", ""));
-    }
-
     /** Records that the attempt runs on its caller's thread, whose state must be neither set nor cleared. */
     void borrowCallerThread() {
         onCallerThread = true;
@@ -167,8 +118,8 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     /**
-     * Records an error of HA Task's own code. Allocates no memory, because the heap may be full. The watchdog of {@link
-     * TaskExecutor} then finishes the attempt.
+     * Records an error of HA Task's own code. Allocates no memory, because the heap may be full. The {@link
+     * Watchdog} then finishes the attempt.
      */
     void recordEngineError(Throwable error) {
         engineError = error;
@@ -253,7 +204,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     /** Returns whether the attempt waits for other attempts. */
     boolean isWaiting() {
-        return leaveQueue != null && !started;
+        return leaveQueue != null && !stopState.hasStarted();
     }
 
     /** Returns whether the attempt has waited for other attempts, and has too little time left to start. */
@@ -267,59 +218,19 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return action != null && action.getAsBoolean();
     }
 
-    /** Binds the attempt to the current thread. Returns false if the attempt has already been stopped. */
-    synchronized boolean tryStart(long now) {
-        if (stopCause != null) {
-            return false;
-        }
-        thread = Thread.currentThread();
+    /** Starts the attempt on the current thread. Returns false if the attempt has already been stopped. */
+    boolean tryStart(long now) {
         startedNanos = now;
-        started = true;
-        return true;
+        return stopState.tryAttachThread();
     }
 
-    /** Unbinds the current thread, and clears the interrupt flag if {@link #stop} has set the flag. */
-    synchronized void detachThread() {
-        clearInterrupt();
-        thread = null;
+    StopState stopState() {
+        return stopState;
     }
 
-    private synchronized void clearInterrupt() {
-        if (interruptSent && thread == Thread.currentThread()) {
-            interruptSent = false;
-            Thread.interrupted();
-        }
-    }
-
-    /** Stops the attempt by interrupting its thread. Only the first call has an effect. */
-    void stop(StopCause reason) {
-        Runnable action;
-        synchronized (this) {
-            if (stopCause != null) {
-                return;
-            }
-            stopCause = reason;
-            stoppedNanos = nanoTime.getAsLong();
-            action = onStop;
-            if (thread != null) {
-                interruptSent = true;
-                thread.interrupt();
-            }
-        }
-        if (action != null) {
-            action.run();
-        }
-    }
-
-    /** Sets the action that may {@linkplain #stopEarly stop} the attempt before a new step. */
+    /** Sets the action that may {@linkplain StopState#stopEarly stop} the attempt before a new step. */
     void onBetweenSteps(Runnable action) {
         betweenSteps = action;
-    }
-
-    /** Stops the attempt between two steps. A drain keeps waiting for the method, because its time is not over. */
-    void stopEarly(StopCause reason) {
-        stoppedEarly = true;
-        stop(reason);
     }
 
     /** Records that the method's transaction commits although its future is not complete. */
@@ -331,36 +242,6 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         return committedBeforeResult;
     }
 
-    /** Sets the interrupt flag again if the attempt was stopped and the current thread runs its method. */
-    synchronized void restoreInterrupt() {
-        if (stopCause != null && thread == Thread.currentThread()) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
-    /**
-     * Sets an action to run on a stop, for an attempt that has no thread to interrupt. Runs the action immediately if
-     * the attempt is already stopped.
-     */
-    void onStop(Runnable action) {
-        synchronized (this) {
-            onStop = action;
-            if (stopCause == null) {
-                return;
-            }
-        }
-        action.run();
-    }
-
-    /** Returns whether the attempt was stopped at least {@code grace} ago, so that further waiting is pointless. */
-    synchronized boolean ignoresStop(Duration grace) {
-        return stopCause != null && !stoppedEarly && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
-    }
-
-    synchronized @Nullable StopCause stopReason() {
-        return stopCause;
-    }
-
     /**
      * Returns the stop cause that replaces the method's own outcome, or null if there is none. Must be called as soon
      * as the method has finished. A method may detect the loss of the mastership before the interrupt arrives. So the
@@ -369,7 +250,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
      */
     @Nullable
     StopCause stopReasonAtFinish(boolean threw) {
-        StopCause reason = stopReason();
+        StopCause reason = stopState.cause();
         return reason == null && (failedMasterCheck || (threw && hasLostMastership()))
                 ? StopCause.MASTERSHIP_LOST
                 : reason;
@@ -416,7 +297,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public boolean isCancelled() {
-        return stopReason() != null;
+        return stopState.cause() != null;
     }
 
     @Override
@@ -483,15 +364,15 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         if (rerunsAfterInterruption) {
             // A node that was frozen gets its interrupt only some time after it has woken up.
             if (hasLostMastership()) {
-                stop(StopCause.MASTERSHIP_LOST);
+                stopState.stop(StopCause.MASTERSHIP_LOST);
             } else if (!rerunsAfterException && !isCancelled() && journal.hasLostClaim(this::isCancelled)) {
-                stop(StopCause.CLAIM_ENDED);
+                stopState.stop(StopCause.CLAIM_ENDED);
             }
         }
         StopCause cause = stopReasonAtFinish(true);
         if (cause == null ? rerunsAfterException : (cause.isInterruption() && rerunsAfterInterruption)) {
             // On a virtual thread, the flag would make a rollback fail, whose exception would replace the error.
-            clearInterrupt();
+            stopState.clearInterrupt();
             throw new RerunError(attempt, exception);
         }
     }
@@ -502,7 +383,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     private void requireNotStopped(String step) {
-        StopCause cause = stopReason();
+        StopCause cause = stopState.cause();
         if (cause != null) {
             throw new CancellationException(
                     "Task " + attempt + " was stopped (" + cause + "), so its step '" + step + "' is not finished.");

@@ -44,7 +44,7 @@ final class StopGuard {
     void requireNotStopped() {
         if (attempt.isCancelled()) {
             failedAfterStop = true;
-            attempt.restoreInterrupt();
+            attempt.stopState().restoreInterrupt();
             if (refused.getAndSet(true)) {
                 throw new AttemptStoppedError(message());
             }
@@ -76,7 +76,7 @@ final class StopGuard {
     }
 
     private String message() {
-        return "Task " + attempt.details() + " was stopped (" + attempt.stopReason() + "). This attempt does not call"
-                + " the method again.";
+        return "Task " + attempt.details() + " was stopped ("
+                + attempt.stopState().cause() + "). This attempt does not call" + " the method again.";
     }
 }

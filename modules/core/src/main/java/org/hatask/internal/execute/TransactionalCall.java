@@ -3,6 +3,7 @@ package org.hatask.internal.execute;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.internal.execute.StopState.StopCause;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -52,7 +53,7 @@ public record TransactionalCall(RunningAttempt running, Object advice, MethodInv
 
     /** Throws if the attempt was stopped, because a method that returns after an interrupt may have left its work unfinished. */
     public void requireNotStopped() {
-        RunningAttempt.StopCause cause = running.stopReasonAtFinish(false);
+        StopCause cause = running.stopReasonAtFinish(false);
         if (cause != null) {
             throw new CancellationException(
                     "Task " + running.details() + " was stopped (" + cause + "), so its transaction is rolled back.");

@@ -13,7 +13,7 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -14,7 +14,7 @@ import org.hatask.Role;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;

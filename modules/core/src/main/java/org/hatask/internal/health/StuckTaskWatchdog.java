@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.RunningAttempts.Overrun;
 import org.hatask.internal.execute.TaskExecutor;
-import org.hatask.internal.execute.TaskExecutor.Overrun;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +65,7 @@ public final class StuckTaskWatchdog {
     /** Checks the running attempts. Called by the health timer several times a second. */
     @SuppressWarnings("ReferenceEquality") // The constant is a marker.
     public void tick() {
-        List<Overrun> overruns = executor.overruns(OVERDUE_AFTER);
+        List<Overrun> overruns = executor.attempts().overruns(OVERDUE_AFTER);
         WatchdogStatus before = state;
         if (overruns.isEmpty() && before == WatchdogStatus.HEALTHY) {
             return;

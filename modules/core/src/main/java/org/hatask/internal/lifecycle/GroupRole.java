@@ -73,7 +73,7 @@ public final class GroupRole implements GroupListener {
     @Override
     public boolean isBusy(Partition partition) {
         return components.get().isBusy(partition)
-                || executor.get().runsLongMasterTask(partition, limits.rebalancingHold());
+                || executor.get().attempts().runsLongMasterTask(partition, limits.rebalancingHold());
     }
 
     @Override

@@ -128,7 +128,7 @@ public final class TaskReceiver {
     }
 
     void cancel(Frame.Call call, String callerNode) {
-        executor.cancel(call.taskId(), call.attempt(), "its caller " + callerNode + " stopped waiting");
+        executor.attempts().cancel(call.taskId(), call.attempt(), "its caller " + callerNode + " stopped waiting");
     }
 
     /** Cancels the calls of a caller that has left the cluster and can no longer receive responses. */
@@ -136,8 +136,9 @@ public final class TaskReceiver {
         Set<AttemptKey> orphaned = calls.stream()
                 .map(call -> new AttemptKey(call.taskId(), call.attempt()))
                 .collect(Collectors.toSet());
-        executor.stopForDepartedCaller(
-                attempt -> orphaned.contains(new AttemptKey(attempt.taskId(), attempt.number())));
+        executor.attempts()
+                .stopForDepartedCaller(
+                        attempt -> orphaned.contains(new AttemptKey(attempt.taskId(), attempt.number())));
     }
 
     private record AttemptKey(String taskId, int number) {}

@@ -25,7 +25,7 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
 
     /** Returns the report for the next heartbeat of this node. */
     static NodeReport own(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
-        List<NodeReport.RunningTask> running = executor.running().stream()
+        List<NodeReport.RunningTask> running = executor.attempts().summaries().stream()
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();

@@ -99,7 +99,7 @@ public final class MarkPublisher {
         NodeMarks after = marks.next(
                 view,
                 engine.tasks().all(),
-                engine.executor().openMasterAttempts(),
+                engine.executor().attempts().openMasterAttempts(),
                 fitness.isStarting(),
                 stuck != null ? stuck : fitness.problem(now),
                 now);

@@ -124,7 +124,7 @@ class DrainsTest {
             return false;
         }
         entry.tryStart(nanos());
-        entry.detachThread(); // The test's thread must not get the interrupt.
+        entry.stopState().detachThread(); // The test's thread must not get the interrupt.
         running.put(entry, new Call(task, takes, depth, now));
         return true;
     }

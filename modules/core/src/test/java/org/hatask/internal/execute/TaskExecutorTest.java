@@ -214,7 +214,8 @@ class TaskExecutorTest {
     void aStepThrowsAnErrorAfterALostLeaseOrMastership() throws Exception {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        List<Runnable> losses = List.of(() -> executor.interrupt("t1", 1, "the lease ended"), () -> heldEpoch.set(0));
+        List<Runnable> losses =
+                List.of(() -> executor.attempts().interrupt("t1", 1, "the lease ended"), () -> heldEpoch.set(0));
 
         for (Runnable loss : losses) {
             desk.step = () -> {
@@ -235,7 +236,7 @@ class TaskExecutorTest {
         executor.masterAdmission().open(4);
 
         desk.step = () -> {
-            executor.interrupt("t1", 1, "the lease ended");
+            executor.attempts().interrupt("t1", 1, "the lease ended");
             throw new OutOfMemoryError("from the test");
         };
         executor.submit(attempt("ship", LONG, 4), () -> new Object[0], journalThatRunsSteps())
@@ -326,7 +327,7 @@ class TaskExecutorTest {
 
     @Test
     void aTaskRunsWithItsContext() {
-        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Succeeded("bean.context t1#1 for n7 OptionalLong.empty"));
         assertThat(TaskContext.find()).isEmpty();
@@ -421,10 +422,11 @@ class TaskExecutorTest {
 
     @Test
     void anAttemptWakesTheWatchdogOfAnIdleNode() throws InterruptedException {
-        Thread watchdog = (Thread) ReflectionTestUtils.getField(executor, "watchdog");
+        Object owner = ReflectionTestUtils.getField(executor, "watchdog");
+        Thread watchdog = (Thread) ReflectionTestUtils.getField(owner, "thread");
         await().until(() -> Stream.of(watchdog.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals("timedWait")));
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
 
         pass(LONG);
@@ -434,7 +436,7 @@ class TaskExecutorTest {
 
     @Test
     void theWatchdogSurvivesAnError() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
         watchdogErrors.set(2);
         await().until(() -> watchdogErrors.get() <= 0);
@@ -471,11 +473,11 @@ class TaskExecutorTest {
 
     @Test
     void aFullQueueRefusesInsteadOfGrowing() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
 
-        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.BUSY);
+        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null), Refusal.BUSY);
 
         desk.leave.countDown();
         assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
@@ -484,12 +486,12 @@ class TaskExecutorTest {
 
     @Test
     void aTaskThatFillsItsThreadsAndItsQueueKeepsNoOtherFromBeingExecuted() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
 
         for (int i = 0; i < 10; i++) {
-            assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+            assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
                     .succeedsWithin(LONG)
                     .isInstanceOf(Outcome.Succeeded.class);
         }
@@ -499,11 +501,11 @@ class TaskExecutorTest {
 
     @Test
     void aBusyRefusalContainsARetryDelay() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
-        executor.submit(attempt("hold"), () -> new Object[] {"b"});
+        executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
 
-        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}))
+        assertThat(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null))
                 .succeedsWithin(LONG)
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class,
@@ -513,22 +515,22 @@ class TaskExecutorTest {
     @Test
     void futuresThatHoldNoThreadAreBoundedAllTheSame() {
         List<CompletableFuture<Outcome>> running = List.of(
-                executor.submit(attempt("later"), () -> new Object[0]),
-                executor.submit(attempt("later"), () -> new Object[0]));
+                executor.submit(attempt("later"), () -> new Object[0], null),
+                executor.submit(attempt("later"), () -> new Object[0], null));
         await().atMost(LONG).until(() -> desk.futures.size() == 2);
 
-        assertRefused(executor.submit(attempt("later"), () -> new Object[0]), Refusal.BUSY);
+        assertRefused(executor.submit(attempt("later"), () -> new Object[0], null), Refusal.BUSY);
 
         desk.futures.forEach(future -> future.complete("x"));
         assertThat(running).allSatisfy(outcome -> assertThat(outcome).succeedsWithin(LONG));
-        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
                 .succeedsWithin(LONG)
                 .isInstanceOf(Outcome.Succeeded.class);
     }
 
     @Test
     void anOverdueTaskIsInterruptedAndItsOutcomeUnknown() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
 
         pass(LONG);
@@ -557,52 +559,67 @@ class TaskExecutorTest {
 
     @Test
     void aCallThatArrivesTooLateIsNotStarted() {
-        assertRefused(executor.submit(attempt("context", Duration.ZERO, 0), () -> new Object[0]), Refusal.TOO_LATE);
+        assertRefused(
+                executor.submit(attempt("context", Duration.ZERO, 0), () -> new Object[0], null), Refusal.TOO_LATE);
     }
 
     @Test
     void aCallWithUnreadableArgumentsIsNotStarted() {
-        assertThat(executor.submit(attempt("hold"), () -> {
-                    throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
-                }))
+        assertThat(executor.submit(
+                        attempt("hold"),
+                        () -> {
+                            throw new CodecException("argument 1 does not fit", new IllegalArgumentException());
+                        },
+                        null))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Refused(Refusal.BAD_ARGUMENTS, "argument 1 does not fit"));
-        assertThat(executor.submit(attempt("hold"), () -> {
-                    throw new NoClassDefFoundError("of the application");
-                }))
+        assertThat(executor.submit(
+                        attempt("hold"),
+                        () -> {
+                            throw new NoClassDefFoundError("of the application");
+                        },
+                        null))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Refused(
                         Refusal.BAD_ARGUMENTS,
                         "deserializing the arguments failed with java.lang.NoClassDefFoundError"));
 
         assertThat(executor.inFlight()).isZero();
-        assertThat(executor.submit(attempt("context"), () -> new Object[0])).succeedsWithin(LONG);
+        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+                .succeedsWithin(LONG);
     }
 
     @Test
     void argumentsThatTakeTheirTimeToBeReadHoldUpNoOtherTaskAndEndWithTheirOwn() {
-        CompletableFuture<Outcome> slow = executor.submit(attempt("hold"), () -> {
-            try {
-                new CountDownLatch(1).await();
-            } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-            }
-            return new Object[0];
-        });
+        CompletableFuture<Outcome> slow = executor.submit(
+                attempt("hold"),
+                () -> {
+                    try {
+                        new CountDownLatch(1).await();
+                    } catch (InterruptedException e) {
+                        throw new IllegalStateException(e);
+                    }
+                    return new Object[0];
+                },
+                null);
 
-        assertThat(executor.submit(attempt("context"), () -> new Object[0])).succeedsWithin(LONG);
+        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
+                .succeedsWithin(LONG);
         assertThat(slow).isNotDone();
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
 
         assertThat(slow).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
         assertThat(desk.entered.getCount()).isOne();
-        assertThat(executor.submit(attempt("hold"), () -> {
-                    pass(LONG);
-                    while (!Thread.currentThread().isInterrupted()) {
-                        LockSupport.park();
-                    }
-                    throw new IllegalStateException("interrupted");
-                }))
+        assertThat(executor.submit(
+                        attempt("hold"),
+                        () -> {
+                            pass(LONG);
+                            while (!Thread.currentThread().isInterrupted()) {
+                                LockSupport.park();
+                            }
+                            throw new IllegalStateException("interrupted");
+                        },
+                        null))
                 .succeedsWithin(LONG)
                 .isInstanceOfSatisfying(
                         Outcome.Refused.class,
@@ -620,13 +637,16 @@ class TaskExecutorTest {
         executor.masterAdmission().open(4);
         CountDownLatch reading = new CountDownLatch(1);
         CountDownLatch goOn = new CountDownLatch(1);
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> {
-            reading.countDown();
-            while (goOn.getCount() > 0) {
-                LockSupport.parkNanos(1_000_000);
-            }
-            return new Object[0];
-        });
+        CompletableFuture<Outcome> outcome = executor.submit(
+                attempt("master", LONG, 4),
+                () -> {
+                    reading.countDown();
+                    while (goOn.getCount() > 0) {
+                        LockSupport.parkNanos(1_000_000);
+                    }
+                    return new Object[0];
+                },
+                null);
         reading.await();
 
         if (told) {
@@ -704,17 +724,17 @@ class TaskExecutorTest {
                     .join();
         }
 
-        assertThat(executor.submit(attempt("context"), () -> new Object[0]))
+        assertThat(executor.submit(attempt("context"), () -> new Object[0], null))
                 .succeedsWithin(LONG)
                 .isInstanceOf(Outcome.Succeeded.class);
     }
 
     @Test
     void aCallBehindAHangingCallIsRefusedBeforeItsDeadline() throws InterruptedException {
-        executor.submit(attempt("hold", LONG.multipliedBy(2), 0), () -> new Object[] {"a"});
+        executor.submit(attempt("hold", LONG.multipliedBy(2), 0), () -> new Object[] {"a"}, null);
         desk.entered.await();
         Attempt late = attempt("hold");
-        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"}, null);
 
         frozenNanos = late.deadlineNanos() - Duration.ofMillis(100).toNanos();
 
@@ -725,16 +745,16 @@ class TaskExecutorTest {
 
     @Test
     void aCallThatWaitedTooLongInTheQueueIsNotStarted() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
         Attempt late = attempt("hold", LONG.dividedBy(2), 0);
-        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(late, () -> new Object[] {"b"}, null);
         pass(LONG.dividedBy(2));
 
         // The caller receives the refusal before a thread becomes free.
         assertRefused(waiting, Refusal.TOO_LATE);
         assertThat(executor.queued()).isZero();
-        CompletableFuture<Outcome> next = executor.submit(attempt("hold"), () -> new Object[] {"c"});
+        CompletableFuture<Outcome> next = executor.submit(attempt("hold"), () -> new Object[] {"c"}, null);
 
         desk.leave.countDown();
 
@@ -744,7 +764,7 @@ class TaskExecutorTest {
     @Test
     void anAttemptOfADurableTaskDoesNotWaitHereWhileItsTimeGoesBy() throws InterruptedException {
         Journal journal = Mockito.mock(Journal.class);
-        executor.submit(attempt("hold"), () -> new Object[] {"direct"});
+        executor.submit(attempt("hold"), () -> new Object[] {"direct"}, null);
         desk.entered.await();
         CountDownLatch started = new CountDownLatch(3);
 
@@ -767,7 +787,7 @@ class TaskExecutorTest {
         executor.submit(attempt("hold"), () -> new Object[] {"a"}, Mockito.mock(Journal.class));
         desk.entered.await();
 
-        executor.interrupt("t1", 1, "the lease ended");
+        executor.attempts().interrupt("t1", 1, "the lease ended");
 
         assertThat(output).containsPattern("Interrupting task bean.hold.*t1.*the lease ended");
     }
@@ -795,10 +815,10 @@ class TaskExecutorTest {
 
     @Test
     void aCallerThatGivesUpInterruptsTheTask() throws InterruptedException {
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
 
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
 
         assertThat(outcome).succeedsWithin(LONG).isInstanceOf(Outcome.Cancelled.class);
         assertThat(desk.interrupted).isTrue();
@@ -806,14 +826,16 @@ class TaskExecutorTest {
 
     @Test
     void aTaskWhoseCallerHasLeftIsInterruptedAndWhatWaitsForItIsNotStarted() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
         Attempt other = new Attempt(Tasks.of(Desk.class, "hold"), "t2", 1, 0, System.nanoTime() + LONG.toNanos(), "n7");
-        CompletableFuture<Outcome> waiting = executor.submit(other, () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(other, () -> new Object[] {"b"}, null);
 
-        executor.stopForDepartedCaller(attempt -> attempt.callerNode().equals("n8"));
+        executor.attempts()
+                .stopForDepartedCaller(attempt -> attempt.callerNode().equals("n8"));
         assertThat(desk.interrupted).isFalse();
-        executor.stopForDepartedCaller(attempt -> attempt.callerNode().equals("n7"));
+        executor.attempts()
+                .stopForDepartedCaller(attempt -> attempt.callerNode().equals("n7"));
 
         assertThat(running).succeedsWithin(LONG).isInstanceOfSatisfying(Outcome.Unknown.class, unknown -> {
             assertThat(unknown.timedOut()).isFalse();
@@ -829,7 +851,7 @@ class TaskExecutorTest {
         CompletableFuture<Outcome> outcome = returning(future);
         assertThat(executor.inFlight()).isOne();
 
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
 
         assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Cancelled());
         assertThat(future).isCancelled();
@@ -850,7 +872,7 @@ class TaskExecutorTest {
         CompletableFuture<Outcome> outcome = returning(future);
 
         // Must not block, because the election and watchdog threads also stop attempts.
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
 
         assertThat(executor.inFlight()).isLessThanOrEqualTo(1);
         blocked.countDown();
@@ -866,7 +888,7 @@ class TaskExecutorTest {
                 (value, error) -> thread.complete(Thread.currentThread().getName()));
         returning(future);
 
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
 
         assertThat(thread).succeedsWithin(LONG).asString().startsWith("ha-cancel-");
     }
@@ -895,12 +917,12 @@ class TaskExecutorTest {
     @Test
     void aTaskOfTheMasterNeedsTheMastershipOfItsEpoch() {
         desk.leave.countDown();
-        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.NOT_MASTER);
+        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0], null), Refusal.NOT_MASTER);
 
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0]), Refusal.STALE_EPOCH);
-        assertThat(executor.submit(attempt("master", LONG, 4), () -> new Object[0]))
+        assertRefused(executor.submit(attempt("master", LONG, 3), () -> new Object[0], null), Refusal.STALE_EPOCH);
+        assertThat(executor.submit(attempt("master", LONG, 4), () -> new Object[0], null))
                 .succeedsWithin(LONG)
                 .isEqualTo(new Outcome.Succeeded(4L));
     }
@@ -909,9 +931,9 @@ class TaskExecutorTest {
     void theMastershipIsCheckedAgainWhenTheTaskLeavesTheQueue() throws InterruptedException {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+        executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
 
         heldEpoch.set(0);
         desk.leave.countDown();
@@ -923,7 +945,7 @@ class TaskExecutorTest {
     void theEndOfTheMastershipInterruptsItsTasksAndNoOthers() throws InterruptedException {
         heldEpoch.set(4);
         executor.masterAdmission().open(4);
-        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> new Object[0]);
+        CompletableFuture<Outcome> outcome = executor.submit(attempt("master", LONG, 4), () -> new Object[0], null);
         desk.entered.await();
 
         heldEpoch.set(0);
@@ -1030,7 +1052,7 @@ class TaskExecutorTest {
                 executor.drains().handOver(Partition.CLUSTER, 4, new Drains.DrainLimits(LONG, LONG));
         assertThat(handedOver).isNotDone();
 
-        executor.cancel("t1", 1, "test");
+        executor.attempts().cancel("t1", 1, "test");
         pass(Duration.ofSeconds(2));
 
         assertThat(handedOver).succeedsWithin(LONG).isEqualTo(true);
@@ -1041,9 +1063,9 @@ class TaskExecutorTest {
 
     @Test
     void aDrainingNodeFinishesWhatRunsAndRefusesTheRest() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
 
         Drains.DrainPeers peers = new Drains.DrainPeers() {
             @Override
@@ -1070,7 +1092,7 @@ class TaskExecutorTest {
                 executor.drains().shutDown("n1", new Drains.DrainLimits(LONG, LONG), peers);
 
         assertThat(drained).isNotDone();
-        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}), Refusal.DRAINING);
+        assertRefused(executor.submit(attempt("hold"), () -> new Object[] {"c"}, null), Refusal.DRAINING);
         desk.leave.countDown();
         assertThat(running).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("a"));
         assertRefused(waiting, Refusal.DRAINING);
@@ -1079,9 +1101,9 @@ class TaskExecutorTest {
 
     @Test
     void closingInterruptsWhatRunsAndRefusesWhatWaits() throws InterruptedException {
-        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        CompletableFuture<Outcome> running = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
-        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"});
+        CompletableFuture<Outcome> waiting = executor.submit(attempt("hold"), () -> new Object[] {"b"}, null);
 
         executor.close();
 
@@ -1113,7 +1135,9 @@ class TaskExecutorTest {
                 Object[] number = {i};
                 long deadline = System.nanoTime() + LONG.toNanos();
                 outcomes.add(closing.submit(
-                        new Attempt(COUNTED.get(i % COUNTED.size()), "t" + i, 1, 0, deadline, "n7"), () -> number));
+                        new Attempt(COUNTED.get(i % COUNTED.size()), "t" + i, 1, 0, deadline, "n7"),
+                        () -> number,
+                        null));
             }
             // Vary the timing in each round.
             await().pollDelay(Duration.ZERO)
@@ -1164,15 +1188,15 @@ class TaskExecutorTest {
     void aNodeThatTakesNoTasksRefusesThem() {
         self = aNode("n1", "i1").at(self.uri()).acceptsTasks(false).build();
 
-        assertRefused(executor.submit(attempt("context"), () -> new Object[0]), Refusal.NOT_ACCEPTING);
+        assertRefused(executor.submit(attempt("context"), () -> new Object[0], null), Refusal.NOT_ACCEPTING);
     }
 
     @Test
     void runningCallsAreListedOldestFirst() throws InterruptedException {
-        executor.submit(attempt("hold"), () -> new Object[] {"a"});
+        executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
 
-        List<TaskExecutor.AttemptSummary> running = executor.running();
+        List<RunningAttempts.AttemptSummary> running = executor.attempts().summaries();
 
         assertThat(running).hasSize(1);
         assertThat(running.get(0).task()).isEqualTo("bean.hold");
@@ -1192,7 +1216,7 @@ class TaskExecutorTest {
         Attempt own =
                 new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, System.nanoTime() + LONG.toNanos(), "n1");
         local(own, () -> "x").join();
-        executor.submit(attempt("context"), () -> new Object[0]).join();
+        executor.submit(attempt("context"), () -> new Object[0], null).join();
         local(own, () -> {
                     throw new IllegalStateException("x");
                 })
@@ -1239,7 +1263,7 @@ class TaskExecutorTest {
 
     @Test
     void forAnObserverAnAttemptEndsWithTheFutureThatItReturns() {
-        executor.submit(attempt("later"), () -> new Object[0]);
+        executor.submit(attempt("later"), () -> new Object[0], null);
         await().until(() -> !desk.futures.isEmpty());
         assertThat(recorder.events).containsExactly("begun REMOTE on ha-task-");
 

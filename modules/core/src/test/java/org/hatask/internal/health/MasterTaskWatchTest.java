@@ -18,7 +18,7 @@ import org.hatask.TaskKey;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.springframework.http.HttpStatus;

@@ -98,7 +98,8 @@ class StuckTaskWatchdogTest {
         return executor.submit(
                 new Attempt(
                         task, method + "-1", 1, 0, nanos.get() + task.timeout().toNanos(), "n7"),
-                () -> new Object[0]);
+                () -> new Object[0],
+                null);
     }
 
     private CompletableFuture<Outcome> begin(String method) {
@@ -195,9 +196,9 @@ class StuckTaskWatchdogTest {
         submit("stubborn");
         passSeconds(304);
 
-        assertThat(executor.overruns(Duration.ofSeconds(5))).isEmpty();
+        assertThat(executor.attempts().overruns(Duration.ofSeconds(5))).isEmpty();
         passSeconds(1);
-        assertThat(executor.overruns(Duration.ofSeconds(5))).hasSize(2);
+        assertThat(executor.attempts().overruns(Duration.ofSeconds(5))).hasSize(2);
     }
 
     @Test

@@ -25,7 +25,7 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.FakeHealthGate;
 import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskExecutor.OpenAttempt;
+import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.Verdict.Answer;
 import org.jspecify.annotations.Nullable;

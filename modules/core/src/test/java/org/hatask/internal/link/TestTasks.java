@@ -36,6 +36,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
 
@@ -55,6 +56,8 @@ final class TestTasks {
 
     TestTasks(TaskDefinition... definitions) {
         behaviours.put("echo", (attempt, argument) -> succeeded(argument));
+        RunningAttempts attempts = mock(RunningAttempts.class, withSettings().stubOnly());
+        when(executor.attempts()).thenReturn(attempts);
         when(executor.callerContext()).thenReturn(CallerContext.NONE);
         doAnswer(call -> {
                     Attempt attempt = call.getArgument(0);
@@ -68,7 +71,7 @@ final class TestTasks {
                 .when(executor)
                 .submit(any(), any(), any(), any());
         doAnswer(call -> cancelled.add(call.getArgument(0) + "#" + call.getArgument(1)))
-                .when(executor)
+                .when(attempts)
                 .cancel(anyString(), anyInt(), anyString());
         doAnswer(call -> {
                     Predicate<Attempt> whose = call.getArgument(0);
@@ -77,7 +80,7 @@ final class TestTasks {
                             .forEach(attempt -> abandoned.add(attempt.taskId() + "#" + attempt.number()));
                     return null;
                 })
-                .when(executor)
+                .when(attempts)
                 .stopForDepartedCaller(any());
         TaskRegistry registry = new TaskRegistry(definitions.length == 0 ? List.of(ECHO) : List.of(definitions));
         receiver = new TaskReceiver(() -> registry, new Codec(), executor);

@@ -146,7 +146,7 @@ public final class FairPool {
     }
 
     /**
-     * Wakes a thread if waiting work could start. The watchdog of {@code TaskExecutor} also calls this method
+     * Wakes a thread if waiting work could start. The {@code Watchdog} also calls this method
      * periodically, in case a thread failed or could not be started.
      */
     public void resume() {

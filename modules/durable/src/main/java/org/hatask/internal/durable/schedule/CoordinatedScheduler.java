@@ -237,7 +237,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
         boolean shuttingDown = self().state() == NodeState.DRAINING;
         if (!own.outcome().isDone()) {
             // A task that has called System.exit would stop one node after the other.
-            boolean excused = shuttingDown && !dependencies.executor().isExitingJvm(own.attempt());
+            boolean excused =
+                    shuttingDown && !dependencies.executor().attempts().isExitingJvm(own.attempt());
             return excused ? schedule.withStoppingOwner() : schedule;
         }
         Outcome outcome = own.outcome().join();
@@ -352,7 +353,10 @@ public final class CoordinatedScheduler implements AutoCloseable {
     }
 
     private void interrupt(OwnAttempt own, String reason) {
-        dependencies.executor().interrupt(own.attempt().taskId(), own.attempt().number(), reason);
+        dependencies
+                .executor()
+                .attempts()
+                .interrupt(own.attempt().taskId(), own.attempt().number(), reason);
     }
 
     private void logIfFailed(TaskDefinition task, CoordinatedSchedule before, CoordinatedSchedule after) {

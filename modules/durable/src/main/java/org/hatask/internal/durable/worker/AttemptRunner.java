@@ -411,7 +411,7 @@ public final class AttemptRunner {
         claimedTasks.finishWaiting(claimed::equals).forEach(this::release);
         Attempt attempt = claimed.attempt();
         if (attempt != null) {
-            executor.cancel(attempt.taskId(), attempt.number(), "cancellation was requested");
+            executor.attempts().cancel(attempt.taskId(), attempt.number(), "cancellation was requested");
         }
     }
 
@@ -419,7 +419,7 @@ public final class AttemptRunner {
     public void interrupt(ClaimedTask claimed, String reason) {
         Attempt attempt = claimed.attempt();
         if (attempt != null) {
-            executor.interrupt(attempt.taskId(), attempt.number(), reason);
+            executor.attempts().interrupt(attempt.taskId(), attempt.number(), reason);
         }
     }
 
@@ -431,7 +431,8 @@ public final class AttemptRunner {
     public boolean isExcusedByShutdown(ClaimedTask claimed) {
         Attempt attempt = claimed.attempt();
         // A task that has called System.exit is the cause of the shutdown, and would stop one node after the other.
-        return stopReason.get() == StopReason.SHUTDOWN && (attempt == null || !executor.isExitingJvm(attempt));
+        return stopReason.get() == StopReason.SHUTDOWN
+                && (attempt == null || !executor.attempts().isExitingJvm(attempt));
     }
 
     /** Records that the engine has failed. Attempts that are interrupted from now on are stored as lost, as if this node had died. */

@@ -1,0 +1,107 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.hatask.Role;
+import org.hatask.internal.cluster.Labels;
+import org.hatask.internal.cluster.Mastership;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.StopState.StopCause;
+import org.hatask.internal.execute.pool.WaitLimit;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+
+/** Decides whether this node may start an attempt now, and creates the refusals. Thread-safe, and has no state of its own. */
+final class Admission {
+
+    private final Supplier<Node> self;
+    private final Mastership mastership;
+    private final MasterAdmission masterAdmission;
+    private final Drains drains;
+    private final WaitLimit waitLimit;
+
+    Admission(
+            Supplier<Node> self,
+            Mastership mastership,
+            MasterAdmission masterAdmission,
+            Drains drains,
+            WaitLimit waitLimit) {
+        this.self = self;
+        this.mastership = mastership;
+        this.masterAdmission = masterAdmission;
+        this.drains = drains;
+        this.waitLimit = waitLimit;
+    }
+
+    /** Returns why this node must not start the attempt now, or null if the attempt may start. */
+    Outcome.@Nullable Refused refusal(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
+        Attempt attempt = runningAttempt.details();
+        Node node = self.get();
+        // An ALL task maintains local state, which a node also has while it takes no other work.
+        boolean isForAll = attempt.task().role() == Role.ALL;
+        if (!node.acceptsTasks() && !isForAll) {
+            return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
+        }
+        Set<String> missingLabels = Labels.missing(attempt.task().requires(), node);
+        if (!missingLabels.isEmpty()) {
+            return new Outcome.Refused(
+                    Refusal.NOT_ACCEPTING, "node " + node.id() + " lacks " + Labels.describe(missingLabels));
+        }
+        if (mastership.isRejected()) {
+            return new Outcome.Refused(
+                    Refusal.NOT_ACCEPTING,
+                    "node " + node.id()
+                            + " is excluded from the cluster, because its task declarations conflict with those of other"
+                            + " nodes; see its log");
+        }
+        Outcome.Refused drainRefusal = drains.refusal(node, runningAttempt, isStoredTask, now);
+        if (drainRefusal != null) {
+            return drainRefusal;
+        }
+        if (runningAttempt.isOverdue(now)) {
+            return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
+        }
+        return attempt.task().role() == Role.MASTER
+                ? masterAdmission.refusal(attempt.task().beanName(), attempt.partition(), attempt.epoch(), node.id())
+                : null;
+    }
+
+    /** Returns whether the attempt has waited for other attempts, and has too little time left to start. */
+    boolean hasWaitedTooLong(RunningAttempt runningAttempt, long now) {
+        return runningAttempt.hasReached(waitLimit, now);
+    }
+
+    Outcome.Refused overloadRefusal(RunningAttempt runningAttempt) {
+        return busyUntilDeadline(
+                runningAttempt,
+                "node " + self.get().id() + " is overloaded: after " + Durations.format(runningAttempt.age())
+                        + " in its queue, the call had too little time left to finish. Make fewer calls, or raise the"
+                        + " timeout or the capacity (ha.executor.threads)");
+    }
+
+    /** Returns a refusal whose delay keeps the caller from sending the attempt here again for the rest of its time. */
+    static Outcome.Refused busyUntilDeadline(RunningAttempt runningAttempt, String message) {
+        Duration delay = Durations.min(runningAttempt.remaining().plusSeconds(1), Duration.ofDays(1));
+        return new Outcome.Refused(Refusal.BUSY, message, delay);
+    }
+
+    /** Returns the outcome of an attempt that was stopped before its method was called. */
+    static Outcome notStarted(RunningAttempt runningAttempt) {
+        StopCause stop = runningAttempt.stopState().cause();
+        return switch (stop == null ? StopCause.SHUTDOWN : stop) {
+            case TIMED_OUT -> new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
+            case MASTERSHIP_LOST ->
+                new Outcome.Refused(Refusal.NOT_MASTER, "the mastership ended before the attempt could start");
+            case CALLER_GONE ->
+                new Outcome.Refused(
+                        Refusal.TOO_LATE, "the calling node left the cluster before the attempt could start");
+            case CLAIM_ENDED -> new Outcome.Refused(Refusal.TOO_LATE, "the claim ended before the attempt could start");
+            case SHUTDOWN -> new Outcome.Refused(Refusal.DRAINING, "the node stopped before the attempt could start");
+            case CALLER_GAVE_UP ->
+                runningAttempt.isDurable()
+                        ? new Outcome.Refused(Refusal.TOO_LATE, "the attempt was cancelled before it could start")
+                        : new Outcome.Cancelled();
+        };
+    }
+}

@@ -1,0 +1,242 @@
+package org.hatask.internal.execute;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.StopState.StopCause;
+import org.hatask.internal.text.Durations;
+import org.hatask.internal.text.LogThrottle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Holds the attempts that are queued or running on this node, stops them, and describes them for reports. Thread-safe. */
+public final class RunningAttempts {
+
+    private static final Logger log = LoggerFactory.getLogger(RunningAttempts.class);
+
+    private final Set<RunningAttempt> runningAttempts = ConcurrentHashMap.newKeySet();
+    private final LogThrottle<String> stackThrottle = new LogThrottle<>(Duration.ofSeconds(10));
+    private final LongSupplier nanoTime;
+
+    RunningAttempts(LongSupplier nanoTime) {
+        this.nanoTime = nanoTime;
+    }
+
+    /** Returns the live set, which the caller must not change. */
+    Set<RunningAttempt> all() {
+        return runningAttempts;
+    }
+
+    void add(RunningAttempt runningAttempt) {
+        runningAttempts.add(runningAttempt);
+    }
+
+    /** Removes the attempt, and then publishes its outcome. */
+    void finish(RunningAttempt runningAttempt, Outcome outcome) {
+        runningAttempts.remove(runningAttempt);
+        runningAttempt.complete(outcome);
+    }
+
+    void finishWithoutRunning(RunningAttempt runningAttempt, Outcome outcome) {
+        runningAttempt.stopState().detachThread();
+        finish(runningAttempt, outcome);
+    }
+
+    // --- stopping
+
+    void stopIfOverdue(RunningAttempt runningAttempt, long now) {
+        if (runningAttempt.isOverdue(now) && !runningAttempt.isCancelled()) {
+            log.warn(
+                    "Task {} exceeded its timeout of {}; interrupting it."
+                            + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
+                    runningAttempt.details(),
+                    runningAttempt.details().task().timeoutText(),
+                    sampleStack(runningAttempt, now));
+            runningAttempt.stopState().stop(StopCause.TIMED_OUT);
+        }
+    }
+
+    /** Stops a running or queued attempt that its caller has cancelled. Does nothing if there is no such attempt. */
+    public void cancel(String taskId, int attemptNumber, String reason) {
+        stop(taskId, attemptNumber, StopCause.CALLER_GAVE_UP, reason);
+    }
+
+    /** Stops the attempt of a stored task whose claim this node has lost or gives up. Does nothing if there is no such attempt. */
+    public void interrupt(String taskId, int attemptNumber, String reason) {
+        stop(taskId, attemptNumber, StopCause.CLAIM_ENDED, reason);
+    }
+
+    private void stop(String taskId, int attemptNumber, StopCause cause, String reason) {
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            if (runningAttempt.attempt() == attemptNumber
+                    && runningAttempt.taskId().equals(taskId)) {
+                logAndStop(runningAttempt, cause, reason);
+            }
+        }
+    }
+
+    /**
+     * Stops the attempt, and logs its stack if most of its time is over. The timeout of a remote or nested call
+     * expires at the caller first, and then reaches the attempt as a cancellation.
+     */
+    void logAndStop(RunningAttempt runningAttempt, StopCause cause, String reason) {
+        boolean isLate = runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0;
+        if (!runningAttempt.isCancelled() && (isLate || runningAttempt.isDurable())) {
+            log.info(
+                    "Interrupting task {} after {}: {}{}",
+                    runningAttempt.details(),
+                    Durations.format(runningAttempt.runningFor()),
+                    reason,
+                    isLate ? sampleStack(runningAttempt, nanoTime.getAsLong()) : "");
+        } else {
+            log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
+        }
+        runningAttempt.stopState().stop(cause);
+    }
+
+    /** Reading a stack can pause all threads. In an overload, a pause for each timeout would delay heartbeats and leases. */
+    private String sampleStack(RunningAttempt attempt, long now) {
+        boolean isDue = attempt.stopState().thread() != null && stackThrottle.allows(attempt.task(), "stack", now);
+        return isDue ? attempt.stopState().describeStack() : "";
+    }
+
+    /**
+     * Stops the running and queued attempts of a caller that has left the cluster. Unlike after {@link #cancel}, the
+     * outcome is not {@link Outcome.Cancelled}: the caller has not cancelled anything, and may return to query the
+     * outcome.
+     *
+     * @param ofCaller selects the attempts of that caller
+     */
+    public void stopForDepartedCaller(Predicate<Attempt> ofCaller) {
+        List<RunningAttempt> orphans = runningAttempts.stream()
+                .filter(runningAttempt -> ofCaller.test(runningAttempt.details()))
+                .toList();
+        // Stop the queued attempts first. Otherwise they would start in the slots that the running attempts free.
+        orphans.stream()
+                .filter(runningAttempt -> runningAttempt.runningFor().isZero())
+                .forEach(RunningAttempts::stopOrphan);
+        orphans.forEach(RunningAttempts::stopOrphan);
+    }
+
+    private static void stopOrphan(RunningAttempt runningAttempt) {
+        if (!runningAttempt.isCancelled()) {
+            Attempt attempt = runningAttempt.details();
+            log.info(
+                    "Interrupting task {}, because the calling node {} has left the cluster",
+                    attempt,
+                    attempt.callerNode());
+            runningAttempt.stopState().stop(StopCause.CALLER_GONE);
+        }
+    }
+
+    void stopMasterTasks(Partition partition, long epoch) {
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            if (runningAttempt.isForMasterOf(partition)
+                    && runningAttempt.details().epoch() == epoch) {
+                log.warn(
+                        "Interrupting task {}, because the mastership of {} in epoch {} has ended."
+                                + " The task's retry and onNodeLoss settings decide whether it runs again",
+                        runningAttempt.details(),
+                        partition,
+                        epoch);
+                runningAttempt.stopState().stop(StopCause.MASTERSHIP_LOST);
+            }
+        }
+    }
+
+    // --- queries
+
+    /** Returns the attempts whose method still runs at least this long after its timeout. */
+    public List<Overrun> overruns(Duration atLeast) {
+        List<Overrun> found = new ArrayList<>();
+        long now = nanoTime.getAsLong();
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            Attempt attempt = runningAttempt.details();
+            Duration runningFor = runningAttempt.runningFor();
+            // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
+            Duration excess = Duration.ofNanos(Math.min(
+                    now - attempt.deadlineNanos(),
+                    runningFor.minus(attempt.task().timeout()).toNanos()));
+            if (excess.compareTo(atLeast) >= 0) {
+                found.add(new Overrun(attempt, runningFor, excess));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * An attempt that is still running after its timeout.
+     *
+     * @param runningFor the time since the method was called
+     * @param excess the time since the timeout
+     */
+    public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
+
+    /** Returns the attempts of {@code MASTER} tasks that are running or queued. */
+    public List<OpenAttempt> openMasterAttempts() {
+        return runningAttempts.stream()
+                .filter(RunningAttempt::isForMaster)
+                .map(attempt -> new OpenAttempt(attempt.details().task(), attempt.age(), attempt.runningFor()))
+                .toList();
+    }
+
+    /**
+     * An attempt that has not finished.
+     *
+     * @param age the time since this node received the attempt
+     * @param runningFor the time since the method was called; zero while the attempt is queued
+     */
+    public record OpenAttempt(TaskDefinition task, Duration age, Duration runningFor) {}
+
+    /** Returns whether the method of this attempt is inside {@link System#exit}. */
+    @SuppressWarnings("ReferenceEquality") // Each attempt is one object.
+    public boolean isExitingJvm(Attempt attempt) {
+        return runningAttempts.stream()
+                .filter(runningAttempt -> runningAttempt.details() == attempt)
+                .flatMap(runningAttempt ->
+                        Stream.ofNullable(runningAttempt.stopState().thread()))
+                .flatMap(thread -> Stream.of(thread.getStackTrace()))
+                .anyMatch(frame -> frame.getClassName().equals(Runtime.class.getName())
+                        && frame.getMethodName().equals("exit"));
+    }
+
+    /** Returns whether a {@code MASTER} attempt of the partition is at least as old as the limit. */
+    public boolean runsLongMasterTask(Partition partition, Duration limit) {
+        return runningAttempts.stream()
+                .filter(runningAttempt -> runningAttempt.isForMasterOf(partition)
+                        && !runningAttempt.stopState().ignoresStop(Drain.STOP_WAIT))
+                .anyMatch(runningAttempt -> runningAttempt.age().compareTo(limit) >= 0);
+    }
+
+    /** Returns the running and queued attempts, oldest first. */
+    public List<AttemptSummary> summaries() {
+        return runningAttempts.stream()
+                .map(runningAttempt -> new AttemptSummary(
+                        runningAttempt.task(),
+                        runningAttempt.taskId(),
+                        runningAttempt.attempt(),
+                        runningAttempt.callerNode(),
+                        runningAttempt.age()))
+                .sorted(Comparator.comparing(AttemptSummary::age).reversed())
+                .toList();
+    }
+
+    /**
+     * A running or queued attempt, for reports.
+     *
+     * @param task the name of the task
+     * @param taskId the id of the call
+     * @param attempt the number of the attempt
+     * @param callerNode the id of the calling node
+     * @param age the time since this node received the attempt
+     */
+    public record AttemptSummary(String task, String taskId, int attempt, String callerNode, Duration age) {}
+}
