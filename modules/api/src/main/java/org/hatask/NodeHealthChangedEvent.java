@@ -35,7 +35,7 @@ public interface NodeHealthChangedEvent {
     public enum Status {
         /** The node has no known fault. It may be overloaded, or in the first two minutes of its startup. */
         UP,
-        /** The node is slow, has a stuck task, keeps failing a task, or is not ready. */
+        /** The node is slow, has a stuck task, keeps failing a task that works on another node, or is not ready. */
         UNHEALTHY,
         /** This node cannot connect to the node, or misses its heartbeats. */
         UNREACHABLE

@@ -148,7 +148,7 @@ final class MethodCaller {
         } catch (Throwable e) {
             error = e;
         }
-        StopCause stop = runningAttempt.stopReasonAtFinish(error != null);
+        StopCause stop = runningAttempt.stopCauseAtFinish(error != null);
         observed.returned();
         return new MethodResult(observed, result, error, stop);
     }
@@ -204,7 +204,7 @@ final class MethodCaller {
             }
             return outcome;
         } catch (RuntimeException e) {
-            return outcome(runningAttempt, runningAttempt.stopReasonAtFinish(true), null, e);
+            return outcome(runningAttempt, runningAttempt.stopCauseAtFinish(true), null, e);
         } finally {
             children.close();
         }
@@ -243,7 +243,7 @@ final class MethodCaller {
         Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;
         future.whenComplete((value, error) -> finisher.execute(() -> {
             try {
-                StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopReasonAtFinish(error != null);
+                StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopCauseAtFinish(error != null);
                 Throwable cause =
                         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
                 if (cause != null) {

@@ -249,7 +249,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
      * and the mastership has ended.
      */
     @Nullable
-    StopCause stopReasonAtFinish(boolean threw) {
+    StopCause stopCauseAtFinish(boolean threw) {
         StopCause reason = stopState.cause();
         return reason == null && (failedMasterCheck || (threw && hasLostMastership()))
                 ? StopCause.MASTERSHIP_LOST
@@ -369,7 +369,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
                 stopState.stop(StopCause.CLAIM_ENDED);
             }
         }
-        StopCause cause = stopReasonAtFinish(true);
+        StopCause cause = stopCauseAtFinish(true);
         if (cause == null ? rerunsAfterException : (cause.isInterruption() && rerunsAfterInterruption)) {
             // On a virtual thread, the flag would make a rollback fail, whose exception would replace the error.
             stopState.clearInterrupt();

@@ -77,6 +77,6 @@ final class StopGuard {
 
     private String message() {
         return "Task " + attempt.details() + " was stopped ("
-                + attempt.stopState().cause() + "). This attempt does not call" + " the method again.";
+                + attempt.stopState().cause() + "). This attempt does not call the method again.";
     }
 }

@@ -48,12 +48,12 @@ public record TransactionalCall(RunningAttempt running, Object advice, MethodInv
 
     /** Returns whether a timeout, a cancellation, a shutdown or the loss of a lease has stopped the attempt. */
     public boolean isStopped() {
-        return running.stopReasonAtFinish(false) != null;
+        return running.stopCauseAtFinish(false) != null;
     }
 
     /** Throws if the attempt was stopped, because a method that returns after an interrupt may have left its work unfinished. */
     public void requireNotStopped() {
-        StopCause cause = running.stopReasonAtFinish(false);
+        StopCause cause = running.stopCauseAtFinish(false);
         if (cause != null) {
             throw new CancellationException(
                     "Task " + running.details() + " was stopped (" + cause + "), so its transaction is rolled back.");

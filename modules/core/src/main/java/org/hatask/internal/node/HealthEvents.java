@@ -51,7 +51,7 @@ final class HealthEvents {
                             .findFirst()
                             .ifPresentOrElse(
                                     mark -> update(view, node, Status.UNHEALTHY, mark.reason()),
-                                    () -> update(view, node, Status.UP, "the node is healthy"));
+                                    () -> update(view, node, Status.UP, "the node has no known fault"));
             }
         }
     }

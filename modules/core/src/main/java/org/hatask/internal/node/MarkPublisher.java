@@ -78,7 +78,10 @@ public final class MarkPublisher {
         }
     }
 
-    /** Updates the marks, except during a shutdown, when every application refuses traffic. Called by the health timer. */
+    /**
+     * Publishes the health events. Also updates the marks, except during a shutdown, when every application refuses traffic. Called by the
+     * health timer.
+     */
     synchronized void tick() {
         ClusterView view = engine.cluster().state().view();
         long now = System.nanoTime();

@@ -79,7 +79,6 @@ class DurableRuntime extends DurableMode {
 
     /** @param callbacks completes the futures of results */
     DurableRuntime(TaskManager manager, DurableDependencies dependencies, WorkerSettings settings, Executor callbacks) {
-
         super(manager);
         this.dependencies = dependencies;
         store = manager.store();

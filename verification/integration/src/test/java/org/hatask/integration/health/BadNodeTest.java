@@ -280,7 +280,7 @@ class BadNodeTest {
         for (String node : List.of("n1", "n2")) {
             await().atMost(TestNodes.TIMEOUT)
                     .untilAsserted(() -> assertThat(healthEvents(node))
-                            .containsExactly("n2 is UNHEALTHY: " + reason, "n2 is UP: the node is healthy"));
+                            .containsExactly("n2 is UNHEALTHY: " + reason, "n2 is UP: the node has no known fault"));
         }
     }
 

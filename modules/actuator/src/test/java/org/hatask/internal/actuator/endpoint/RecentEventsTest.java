@@ -121,7 +121,7 @@ class RecentEventsTest {
     @Test
     void aNodeThatWasReachedAgainBeforeItLeftHasNotVanished() {
         health(n2, Status.UP, Status.UNREACHABLE, "connection refused");
-        health(n2, Status.UNREACHABLE, Status.UP, "the node is healthy");
+        health(n2, Status.UNREACHABLE, Status.UP, "the node has no known fault");
         members(n1);
 
         assertThat(events.departed())
