@@ -10,7 +10,7 @@ import org.hatask.internal.node.Engine;
 
 /**
  * Meters for this node's running, queued and stuck attempts, and for its retry budget. An attempt is one try to execute
- * a call. {@link StuckTaskWatchdog} defines overdue, stuck and suspect, {@link NodeHealth} defines sick, and
+ * a call. {@link StuckTaskWatchdog} defines overdue and stuck, the package of {@link NodeHealth} defines suspect and sick, and
  * {@link RetryBudget} explains the budget.
  */
 record ExecutorMeters(Engine engine) implements MeterBinder {
