@@ -4,6 +4,7 @@ const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digi
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' });
 const DATE = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' });
 const NUMBER = new Intl.NumberFormat('en-GB');
+const HALF_YEAR_MILLIS = 182 * 24 * 3_600_000;
 const MAX_INDENT = 12;
 
 export function number(value) {
@@ -32,10 +33,11 @@ function pair(large, unit, small, smallUnit) {
   return small === 0 ? `${large} ${unit}` : `${large} ${unit} ${small} ${smallUnit}`;
 }
 
-/** Formats a timestamp, which is given in milliseconds or as ISO-8601 text. The date is omitted for today. */
+/** Formats a timestamp, which is given in milliseconds or as ISO-8601 text. The date is omitted for today, and the year for nearby days. */
 export function moment(time, now) {
   const date = new Date(time);
-  return (date.toDateString() === new Date(now).toDateString() ? TIME : DAY).format(date);
+  const withDate = Math.abs(date - new Date(now)) < HALF_YEAR_MILLIS ? DAY : DATE;
+  return (date.toDateString() === new Date(now).toDateString() ? TIME : withDate).format(date);
 }
 
 /** Formats a timestamp as the value of a datetime-local field. */
