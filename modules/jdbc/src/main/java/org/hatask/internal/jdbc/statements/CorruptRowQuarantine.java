@@ -73,6 +73,7 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
 
     private void quarantine(CorruptRow row) {
         Map<String, ?> parameters = Map.of("id", row.id(), "claimNo", row.claimNo(), "state", row.state());
+        String tables = "%1$s or %1$s_history".formatted(connections.settings().table());
         try {
             // The history may have an intact row with the same id, which must stay unchanged.
             if (connections.runInTransaction(
@@ -83,7 +84,7 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
                                 + "the task is ignored. Fix the row and set its state to the value of quarantined_from, or delete the row",
                         clean(row.task()),
                         clean(row.id()),
-                        connections.settings().table(),
+                        tables,
                         clean(row.reason()));
             }
         } catch (TaskStoreException e) {
@@ -93,7 +94,7 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
                             + "delete the row. Cause: {}",
                     clean(row.task()),
                     clean(row.id()),
-                    connections.settings().table(),
+                    tables,
                     clean(e.getMessage()));
         }
     }
