@@ -5,7 +5,8 @@ import org.hatask.internal.value.Events;
 
 /**
  * Reports that the health of a member has changed, which may be this node itself. Every member starts as {@link Status#UP}. A new reason
- * for the same status causes no event, and a change that lasts less than a second can be missed.
+ * for the same status causes no event, and a change that lasts less than a second can be missed. A killed node may cause only a
+ * {@link NodeLeftEvent}.
  *
  * <p>Published on this node only. Each node also evaluates its own calls, so two nodes may report different statuses for the same node.
  */
