@@ -19,7 +19,6 @@ import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
 import org.hatask.campaign.programs.history.Recording;
-import org.hatask.campaign.programs.history.Submission;
 import org.hatask.campaign.programs.scenario.Declaration;
 import org.hatask.campaign.programs.scenario.Fault;
 import org.hatask.campaign.programs.scenario.Instruction;
@@ -70,7 +69,7 @@ public record Situations(History history) {
             case FAILED_PARENT -> history.attempts().stream().filter(this::leftAFailedParent);
             case HANGING_TASK -> history.attempts().stream().filter(this::heldHalfOfTheSlots);
             case SLOT_AFTER_HANG ->
-                history.attempts().stream().filter(this::heldHalfOfTheSlots).filter(this::allSlotsWereNeededAfter);
+                history.attempts().stream().filter(this::heldHalfOfTheSlots).filter(this::allSlotsWereUsedAfter);
             case SUPERSEDED_HERE ->
                 superseded((old, next) -> old.process() == next.process() && triedToWrite(old, next));
             case CRASH -> superseded(this::movedAtACrash);
@@ -170,17 +169,20 @@ public record Situations(History history) {
                         .anyMatch(event -> attempt.endedAt() - event.time() > NEXT_ATTEMPT_IS_DUE);
     }
 
-    /** Only a task that holds its slot lets another task wait long enough for the checker. */
-    private boolean allSlotsWereNeededAfter(Attempt hanging) {
+    /** A leaked slot breaks no promise at first, because a node with a hanging task is excused. It prevents this situation instead. */
+    private boolean allSlotsWereUsedAfter(Attempt hanging) {
         Declaration declaration = history.declaration(hanging);
-        return history.submissions()
-                        .filter(submission -> submission.answer().wasAccepted()
-                                && submission.commitTime().from() > hanging.endedAt())
-                        .map(Submission::program)
-                        .filter(program -> program.task().equals(declaration.name()))
-                        .filter(program -> program.instructions().stream().anyMatch(Instruction.Hold.class::isInstance))
-                        .count()
-                >= declaration.slots();
+        List<Attempt> later = history.attempts().stream()
+                .filter(attempt -> attempt.process() == hanging.process()
+                        && attempt.startedAt() > hanging.endedAt()
+                        && history.declaration(attempt).equals(declaration))
+                .toList();
+        return later.stream()
+                .map(attempt -> new Nodes(history)
+                        .runningAt(attempt.startedAt())
+                        .filter(later::contains)
+                        .count())
+                .anyMatch(running -> running >= declaration.slots());
     }
 
     /**

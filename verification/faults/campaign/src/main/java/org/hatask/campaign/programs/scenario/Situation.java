@@ -18,7 +18,7 @@ public enum Situation {
     CANCELLED_COMMIT("a cancelled attempt tried to commit"),
     FAILED_PARENT("the parent of a batch stayed failed"),
     HANGING_TASK("a hanging attempt held half of the slots"),
-    SLOT_AFTER_HANG("tasks needed all slots after a hanging attempt had ended"),
+    SLOT_AFTER_HANG("a node used all slots again after a hanging attempt had ended"),
     SUPERSEDED_HERE("an attempt that its own node had superseded tried to write"),
     CRASH("a task moved before the session of its crashed node could expire"),
     CRASH_WITHOUT_RERUN("a task with onNodeLoss = FAIL lost its node"),
