@@ -45,14 +45,14 @@ final class ControlLocks {
             SELECT %s FROM {control} {primaryKey} WHERE cluster = {cluster} AND name IN (:names) FOR UPDATE SKIP LOCKED
             """.formatted(d.withIdleLimit("name", IDLE_SECONDS)));
 
-    /** What a transaction locks. */
+    /** The kinds of locks that a transaction takes. */
     enum Scope {
         KEYS,
         NAMES_AND_KEYS
     }
 
     /**
-     * What the work may use.
+     * The session and the locks that the work may use.
      *
      * @param names the names of the sets that are not busy
      * @param suspectsFrozenHolder whether locks of these names have been busy for unusually many attempts
