@@ -316,7 +316,7 @@ class DurableEndpointTest {
         }
         assertThat(get("?after=").statusCode()).isEqualTo(200);
         assertThat(post("{\"action\": \"explode\"}").body())
-                .contains("cancel, retry, restart, dismiss, delete, pause, resume");
+                .contains("cancel, retry, restart, rerun, dismiss, delete, pause, resume");
         assertThat(post("{\"action\": \"cancel\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"pause\"}").statusCode()).isEqualTo(400);
         assertThat(post("{\"action\": \"cancel\", \"id\": \"nobody\"}").statusCode())
