@@ -17,7 +17,6 @@ import org.hatask.internal.durable.watch.WatchedSchedules;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.Job;
-import org.hatask.internal.durable.worker.JobThread;
 import org.hatask.internal.durable.worker.TaskFeature;
 
 /** Connects the stored schedules to the engine, and runs their periodic work on one thread. Thread-safe. */
@@ -120,18 +119,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
     @Override
     public void onChanged(TaskRecord task) {
         if (task.schedule() != null && !task.state().isOpen()) {
-            Schedule.Identity identity =
-                    new Schedule.Identity(task.task(), task.schedule().scheduleId());
-            finished.add(identity);
-            jobs.schedule(
-                    JobThread.SCHEDULES,
-                    () -> pollUnlessAdvanced(identity),
-                    scheduler.collectionTime().toNanos());
-        }
-    }
-
-    private void pollUnlessAdvanced(Schedule.Identity identity) {
-        if (finished.contains(identity)) {
+            finished.add(new Schedule.Identity(task.task(), task.schedule().scheduleId()));
             pollSoon();
         }
     }

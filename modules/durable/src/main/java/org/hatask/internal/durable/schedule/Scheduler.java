@@ -48,8 +48,6 @@ final class Scheduler {
 
     private static final int PAGE_SIZE = 100;
 
-    private static final Duration COLLECTION_TIME_PER_RUN = Duration.ofMillis(2);
-
     final MissedRuns missedRuns;
 
     private final TaskStore tasks;
@@ -59,7 +57,6 @@ final class Scheduler {
     private String lastRunId = "";
     private @Nullable Schedule firstOfLastFullPage;
     private boolean hasFoundSchedules;
-    private volatile int runsInLastPoll;
 
     Scheduler(TaskStore tasks, SchedulingNode node, DeclaredSchedules declared) {
         this.tasks = tasks;
@@ -88,7 +85,6 @@ final class Scheduler {
                 .toList();
         lastRunId = runIds.size() < PAGE_SIZE ? "" : Collections.max(runIds);
         Map<String, TaskRecord> runs = summaries(runIds);
-        runsInLastPoll = runIds.size();
         if (page.size() - runIds.size() >= PAGE_SIZE) {
             Schedule first = page.get(0);
             if (first.equals(firstOfLastFullPage)) {
@@ -111,17 +107,7 @@ final class Scheduler {
         }
         toAdvance.addAll(finished);
         // If another node was first with all changes, that node continues with the next page.
-        if (advanceInPages(List.copyOf(toAdvance))) {
-            nextPoll = page.stream().anyMatch(this::isDue)
-                    ? tasks.now()
-                    : StoredTimes.earlier(nextPoll, tasks.now().plus(collectionTime()));
-        }
-        return Duration.between(tasks.now(), nextPoll);
-    }
-
-    /** Returns how long a finished run waits for others to share its transaction: not at all if it is alone, and less than 200 ms. */
-    Duration collectionTime() {
-        return COLLECTION_TIME_PER_RUN.multipliedBy(Math.max(0, runsInLastPoll - 1));
+        return advanceInPages(List.copyOf(toAdvance)) ? Duration.ZERO : Duration.between(tasks.now(), nextPoll);
     }
 
     /** Returns whether the last poll has found a schedule that has a run or is due soon. */
