@@ -323,15 +323,11 @@ public final class AttemptRunner {
         startWaitingTasks();
     }
 
-    /** Releases a FINISHING task that was never started, so that any node can claim the task. */
+    /** Releases a FINISHING task that was never started. The task keeps its place in its queue, and any node can claim it. */
     public void release(ClaimedTask claimed) {
-        // A suspect may be released once for each other suspect, and must not wait behind the backlog each time.
-        // Nor must a task for which the other tasks of its limit may wait. A cancelled task ends now.
-        boolean keepsDueTime = claimed.record().nodeDeaths() > 0 || claimed.holdsLimit();
+        // A cancelled task ends now.
         writeFinalChange(
-                claimed,
-                task -> Transitions.release(task, keepsDueTime && !task.cancelRequested() ? task.dueAt() : store.now()),
-                null);
+                claimed, task -> Transitions.release(task, task.cancelRequested() ? store.now() : task.dueAt()), null);
     }
 
     private void writeFinalChange(

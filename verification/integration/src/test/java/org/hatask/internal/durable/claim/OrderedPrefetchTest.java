@@ -91,6 +91,11 @@ class OrderedPrefetchTest {
             gate.join();
         }
 
+        @HaTask(delivery = DURABLE)
+        public void unlimited(@TaskKey String account) {
+            gate.join();
+        }
+
         @HaTask(delivery = DURABLE, limit = @Limit(name = "accounts", ordered = true))
         public void shared(@TaskKey String account) {
             gate.join();
@@ -197,6 +202,23 @@ class OrderedPrefetchTest {
         assertThat(held()).containsExactly("a1");
         finishAllTasks();
         assertThat(STARTS).containsExactly("a1", "b1", "b2");
+    }
+
+    @Test
+    void aReleasedTaskWithoutALimitKeepsItsDueTime() {
+        finishQuickTasks("ledger.unlimited");
+        submit("ledger.unlimited", "a1");
+        claim();
+        submit("ledger.unlimited", "b1");
+        claim();
+        TaskRecord waiting = find("b1");
+        assertThat(waiting.state()).isEqualTo(TaskState.RUNNING);
+
+        advance(Duration.ofMillis(501));
+        run(Job.CHECK_CLAIMED_TASKS);
+
+        await().until(() -> find("b1").isWaiting());
+        assertThat(find("b1").dueAt()).isEqualTo(waiting.dueAt());
     }
 
     @Test
