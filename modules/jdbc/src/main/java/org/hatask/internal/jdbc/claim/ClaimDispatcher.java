@@ -17,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.hatask.TaskStoreException;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.durable.flow.Lane;
@@ -71,7 +70,7 @@ public final class ClaimDispatcher {
         }
     }
 
-    /** The rows that a transaction has claimed, and the parts that no busy lock has held back. */
+    /** The rows that a transaction has claimed, and the parts that no busy lock has stopped. */
     private record Outcome(TaskRows rows, List<Part> served) {}
 
     private final TaskStoreConnections connections;
@@ -116,9 +115,11 @@ public final class ClaimDispatcher {
             claimMore(request, parts, open, claimed, retrySoon);
             for (Part part : parts) {
                 if (locks.isBrieflyBusy(part.locks())) {
-                    // A lower priority must not take the slots only because another node claims at the same moment.
-                    lowestRank = part.rank();
                     retrySoon.run();
+                    if (scope(request, parts) == Scope.NAMES_AND_KEYS) {
+                        // A lower priority must not take the slots only because another node holds the name's lock.
+                        lowestRank = part.rank();
+                    }
                 } else {
                     lastTurns.put(part.locks(), turns.incrementAndGet());
                 }
@@ -259,10 +260,7 @@ public final class ClaimDispatcher {
     private List<TaskRecord> claimControlled(
             ClaimRequest request, List<Part> parts, OpenQueues open, Runnable retrySoon) {
         List<Set<String>> sets = parts.stream().map(Part::locks).toList();
-        boolean onlyKeys = queuesOf(parts).keySet().stream().allMatch(TaskQueue::keyed)
-                && request.limits().stream().noneMatch(ClaimDispatcher::spansKeys);
-        Scope scope = onlyKeys ? Scope.KEYS : Scope.NAMES_AND_KEYS;
-        Optional<Outcome> outcome = locks.run(sets, scope, request.limits(), transaction -> {
+        Optional<Outcome> outcome = locks.run(sets, scope(request, parts), request.limits(), transaction -> {
             List<Part> held = parts.stream()
                     .filter(part -> transaction.names().containsAll(part.locks()))
                     .toList();
@@ -271,13 +269,14 @@ public final class ClaimDispatcher {
             TaskRows rows = needsLanes(narrowed, queues)
                     ? claimFromLanes(transaction, narrowed, held)
                     : claimFreePlaces(transaction.session(), narrowed, queues.get(0));
-            if (rows.tasks().size() < request.atMost() && transaction.hasBrieflyBusyKeys()) {
+            boolean hasBusyKeys = !transaction.keys().busyLanes().isEmpty();
+            if (hasBusyKeys && rows.tasks().isEmpty()) {
+                return new Outcome(rows, List.of());
+            } else if (hasBusyKeys && rows.tasks().size() < request.atMost()) {
                 // The holder of a key may leave its tasks to others.
                 retrySoon.run();
             }
-            IntStream priorities =
-                    rows.tasks().stream().mapToInt(task -> task.flow().priority());
-            return new Outcome(rows, transaction.keys().hasBusyLaneAbove(priorities) ? List.of() : held);
+            return new Outcome(rows, held);
         });
         List<Part> served = outcome.map(Outcome::served).orElse(List.of());
         parts.forEach(part -> locks.recordAttempt(part.locks(), served.contains(part)));
@@ -288,6 +287,12 @@ public final class ClaimDispatcher {
                 outcome.map(Outcome::rows).map(quarantine::filter).orElse(List.of());
         claimed.forEach(task -> blockedNames.remove(task.task()));
         return claimed;
+    }
+
+    private static Scope scope(ClaimRequest request, List<Part> parts) {
+        boolean onlyKeys = queuesOf(parts).keySet().stream().allMatch(TaskQueue::keyed)
+                && narrow(request, parts, 1).limits().stream().noneMatch(ClaimDispatcher::spansKeys);
+        return onlyKeys ? Scope.KEYS : Scope.NAMES_AND_KEYS;
     }
 
     private static boolean spansKeys(TaskLimit limit) {

@@ -55,15 +55,8 @@ final class ControlLocks {
      * The session and the locks that the work may use.
      *
      * @param names the names of the sets that are not busy
-     * @param suspectsFrozenHolder whether locks of these names have been busy for unusually many attempts
      */
-    record Transaction(
-            SqlSession session, Scope scope, Set<String> names, KeyLocks keys, boolean suspectsFrozenHolder) {
-
-        boolean hasBrieflyBusyKeys() {
-            return !suspectsFrozenHolder && !keys.busyLanes().isEmpty();
-        }
-    }
+    record Transaction(SqlSession session, Scope scope, Set<String> names, KeyLocks keys) {}
 
     private final TaskStoreConnections connections;
     private final ControlTable table;
@@ -158,9 +151,7 @@ final class ControlLocks {
                 return Optional.empty();
             }
             KeyLocks keys = new KeyLocks(session, connections.settings().cluster(), limits);
-            boolean suspectsFrozenHolder =
-                    sets.stream().anyMatch(set -> failuresInARow.getOrDefault(set, 0) >= USUAL_FAILURES);
-            return Optional.of(work.run(new Transaction(session, scope, locked, keys, suspectsFrozenHolder)));
+            return Optional.of(work.run(new Transaction(session, scope, locked, keys)));
         });
         table.create(missing);
         return result;

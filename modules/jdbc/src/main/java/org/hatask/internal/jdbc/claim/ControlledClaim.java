@@ -18,7 +18,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Set;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.LimitUsage;
@@ -68,8 +67,6 @@ final class ControlledClaim {
     /** The highest turn of a due lane that this claim has read or written. */
     private Instant lastTurn;
 
-    private int highestTakenPriority = Integer.MIN_VALUE;
-
     /**
      * @param dueQueues the queues to claim from, each with the due time of its first task
      * @param needsTurns false if each part is a single queue without keys, which needs no stored lane
@@ -104,7 +101,6 @@ final class ControlledClaim {
         if (!keyed.isEmpty()) {
             laneTable.apply(signals.takeReady(laneTable, transaction.names(), keyed));
             laneTable.wakeForLimits(keyed, usage);
-            keys.ignoreBusy(lane -> usage.isFull(lane.task(), lane.key()));
         }
         for (int growth : GROWTH) {
             if (stillWanted() == 0 || !new Pass(growth).run()) {
@@ -112,6 +108,8 @@ final class ControlledClaim {
             }
         }
         RateTable.save(laneTable.session(), usage);
+        // Another claim soon could start nothing for these keys.
+        keys.ignoreBusy(lane -> usage.isFull(lane.task(), lane.key()));
         return laneTasks.claimed();
     }
 
@@ -153,13 +151,6 @@ final class ControlledClaim {
 
         boolean isOrdered() {
             return queue.keyed() && !usage.orderedWith(queue.task()).isEmpty();
-        }
-
-        /** A lower priority must not take the slots only because another node claims at the same moment. */
-        boolean isOutranked() {
-            return transaction.hasBrieflyBusyKeys()
-                    && !request.isOverdue(lane.dueAt())
-                    && keys.hasBusyLaneAbove(IntStream.of(queue.priority(), highestTakenPriority));
         }
 
         boolean isEmpty() {
@@ -239,7 +230,7 @@ final class ControlledClaim {
             laneTable.save(changed, empty);
             // The next task of an ordered key may be in a lane that sleeps.
             laneTable.wake(advanced, Map.of());
-            return needsMore || (hasMoreLanes && visits.stream().noneMatch(Visit::isOutranked));
+            return needsMore || hasMoreLanes;
         }
 
         private int priority(Visit visit) {
@@ -327,7 +318,7 @@ final class ControlledClaim {
             List<Visit> first = firstLanes().stream()
                     .filter(visit -> keys.holds(visit.lane.id()))
                     .toList();
-            if (first.stream().allMatch(Visit::isOutranked)) {
+            if (first.isEmpty()) {
                 return;
             }
             first.forEach(visit -> visit.isLoaded = true);
@@ -395,7 +386,7 @@ final class ControlledClaim {
             while (taken.size() < wanted && !waiting.isEmpty()) {
                 Visit visit = waiting.remove();
                 String task = visit.queue.task();
-                if (usage.available(visit.queue) == 0 || usage.isFull(task, visit.key()) || visit.isOutranked()) {
+                if (usage.available(visit.queue) == 0 || usage.isFull(task, visit.key())) {
                     // The lane keeps its turn.
                     continue;
                 } else if (!visit.isLoaded) {
@@ -427,7 +418,6 @@ final class ControlledClaim {
             visit.tasks.removeIf(task -> task.id().equals(id));
             taken.add(id);
             takenIds.add(id);
-            highestTakenPriority = Math.max(highestTakenPriority, visit.queue.priority());
             usage.addStart(visit.queue.task(), visit.key());
             if (visit.isOrdered()) {
                 advanced.add(visit.lane.id());

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hatask.internal.cluster.TaskLimit;
@@ -96,12 +95,6 @@ final class KeyLocks {
     /** Stops reporting these lanes as busy. Their keys are still not tried again. */
     void ignoreBusy(Predicate<Lane.Id> lanes) {
         busyLanes.removeIf(lanes);
-    }
-
-    /** Returns whether a busy lane has a higher priority than all of these. */
-    boolean hasBusyLaneAbove(IntStream priorities) {
-        int highest = priorities.max().orElse(Integer.MIN_VALUE);
-        return busyLanes.stream().anyMatch(lane -> lane.priority() > highest);
     }
 
     /** Inserts the missing rows of a name, and returns their number. The transaction must hold the lock of the name. */

@@ -450,46 +450,32 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
-    void aLowerPriorityWaitsForABusyKeyOnlyBriefly() {
+    void aLowerPriorityDoesNotWaitForABusyKey() {
         String high = submit("mail", "a", 1);
         List<String> low = List.of(submitUnderOtherLock(high), submit("plain", null));
 
-        List<List<String>> claims = whileFirstKeyIsLocked(
-                List.of(high), () -> Stream.generate(this::runNext).limit(50).toList());
-
-        assertThat(claims).startsWith(List.of(), List.of());
-        assertThat(claims.stream().flatMap(List::stream)).hasSameElementsAs(low);
+        assertThat(whileFirstKeyIsLocked(List.of(high), this::runNext)).hasSameElementsAs(low);
     }
 
     @Test
-    void theSignalOfAFullKeyDoesNotDecideWhetherALowerPriorityWaits() {
+    void aBusyKeyIsTriedAgainSoonButNotForEver() {
+        String busy = submit("mail", "a");
+
+        whileFirstKeyIsLocked(
+                List.of(busy), () -> Stream.generate(this::runNext).limit(50).toList());
+
+        assertThat(retries).hasValueBetween(1, 49);
+    }
+
+    @Test
+    void aBusyKeyIsNotTriedAgainSoonWhileItsTaskRuns() {
         String running = submit("mail", "a");
         assertThat(store.claim(request(ORDERED))).hasSize(1);
         submit("mail", "a");
-        String low = submit("plain", null, -1);
 
-        List<String> besideFullKey = whileFirstKeyIsLocked(List.of(running), () -> runNext(ORDERED));
+        assertThat(whileFirstKeyIsLocked(List.of(running), this::runNext)).isEmpty();
 
-        assertThat(besideFullKey).containsExactly(low);
         assertThat(retries).hasValue(0);
-
-        String startable = submitUnderOtherLock(running);
-        submit("plain", null, -1);
-
-        List<String> besideStartableKey = whileFirstKeyIsLocked(List.of(startable), () -> runNext(ORDERED));
-
-        assertThat(besideStartableKey).isEmpty();
-    }
-
-    @Test
-    void aClaimThatWaitsForAHigherPriorityDoesNotGoThroughTheLowerKeys() {
-        String high = submit("mail", "a", 1);
-        submitBurst("mail", 150, Duration.ZERO);
-        store.runMaintenance();
-
-        int passes = whileFirstKeyIsLocked(List.of(high), () -> passesOfAClaim(ORDERED, 0));
-
-        assertThat(passes).isOne();
     }
 
     @Test
