@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
@@ -58,6 +59,10 @@ final class ControlledClaim {
     private final Instant now;
     private final LimitUsage usage;
     private final Map<TaskQueue, Instant> dueQueues;
+
+    /** The due queues in a random order, which breaks ties. The lanes of one key under a rate always have the same turn. */
+    private final List<TaskQueue> queues;
+
     private final boolean needsTurns;
     private final Set<String> takenIds = new HashSet<>();
 
@@ -85,6 +90,8 @@ final class ControlledClaim {
         this.usage = usage;
         this.dueQueues = dueQueues;
         this.needsTurns = needsTurns;
+        queues = new ArrayList<>(dueQueues.keySet());
+        Collections.shuffle(queues);
         keys = transaction.keys();
         now = laneTable.now();
         lastTurn = now;
@@ -199,9 +206,9 @@ final class ControlledClaim {
 
         private final Comparator<Visit> order = Comparator.<Visit>comparingInt(visit -> -priority(visit))
                 .thenComparing(visit -> visit.lane.turn())
-                .thenComparing(visit -> -visit.queue.priority())
                 // Many lanes may have the same turn, and the first lane that is not loaded ends the pass.
-                .thenComparing(visit -> !visit.isLoaded);
+                .thenComparing(visit -> !visit.isLoaded)
+                .thenComparing(visit -> queues.indexOf(visit.queue));
 
         Pass(int growth) {
             this.growth = growth;

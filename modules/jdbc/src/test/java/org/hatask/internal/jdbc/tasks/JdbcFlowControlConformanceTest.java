@@ -310,6 +310,27 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         }
     }
 
+    /** A tie is broken at random, so a name gets fewer than 4 of 40 starts in one of 50 million runs. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, -1})
+    void overdueNamesThatShareTheRateOfAKeyBothGetStarts(int priority) {
+        TaskLimit shared = new TaskLimit("shop", Set.of("mail", "bill"), 0, new Rate(1, Duration.ofSeconds(5)), true, false);
+        for (int i = 0; i < 40; i++) {
+            submit("mail", "a");
+            submit("bill", "a", priority);
+        }
+        ClaimRequest any = request(shared);
+        List<TaskRecord> started = new ArrayList<>();
+
+        for (int i = 1; i <= 40; i++) {
+            store.setClockOffset(Duration.ofSeconds(6L * i));
+            started.addAll(store.claim(new ClaimRequest(
+                    any.holder(), any.tasks(), Set.of(), 10, false, any.limits(), store.now(), Integer.MAX_VALUE)));
+        }
+
+        assertThat(started.stream().filter(task -> task.task().equals("bill"))).hasSizeBetween(4, started.size() - 4);
+    }
+
     @Test
     void aHaltedKeyContinuesAfterAFailureOfAnotherNameIsResolved() {
         TaskLimit shared = new TaskLimit("account", Set.of("mail", "bill"), 0, null, false, true);
