@@ -146,6 +146,9 @@ final class ControlledClaim {
         @Nullable
         Candidate head;
 
+        /** Whether the task after the head is in the same lane, so that the other lanes of the key stay blocked when the head starts. */
+        boolean staysFirst;
+
         Visit(TaskQueue queue, Lane lane) {
             this.queue = queue;
             this.stored = lane;
@@ -375,10 +378,12 @@ final class ControlledClaim {
         }
 
         private void keepOnlyHeads(List<Visit> lanes) throws SQLException {
-            Map<Lane.Id, Candidate> heads = laneTasks.heads(ids(lanes), usage);
+            Map<Lane.Id, List<Candidate>> firstInOrder = laneTasks.firstInOrder(ids(lanes), usage);
             for (Visit visit : lanes) {
-                Candidate head = heads.getOrDefault(visit.lane.id(), visit.tasks.get(0));
+                List<Candidate> first = firstInOrder.getOrDefault(visit.lane.id(), List.of());
+                Candidate head = first.isEmpty() ? visit.tasks.get(0) : first.get(0);
                 visit.head = head;
+                visit.staysFirst = first.size() > 1 && first.get(1).lane().equals(head.lane());
                 visit.locked.clear();
                 if (!head.blocks(visit.lane.id())) {
                     visit.locked.add(head);
@@ -426,7 +431,7 @@ final class ControlledClaim {
             taken.add(id);
             takenIds.add(id);
             usage.addStart(visit.queue.task(), visit.key());
-            if (visit.isOrdered()) {
+            if (visit.isOrdered() && !visit.staysFirst) {
                 advanced.add(visit.lane.id());
             }
         }

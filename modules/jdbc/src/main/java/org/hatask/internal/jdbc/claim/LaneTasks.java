@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.claim;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -52,7 +53,7 @@ final class LaneTasks {
             "SELECT # AS slot, %s {index task_ready} WHERE %s %s"
                     .formatted(COLUMNS, DueQueues.inQueue(":task#", "FALSE", ":priority#"), DueQueues.BY_DUE_TIME));
 
-    private static final Sql HEAD = SubqueryBatch.first(1, """
+    private static final Sql FIRST_IN_ORDER = SubqueryBatch.first(2, """
             SELECT # AS slot, %s {index task_order}
             WHERE cluster = {cluster} AND {notDismissed} AND key_hash = :key# AND task = :task# AND place >= 0
             ORDER BY {fixed cluster, dismissed, key_hash, task} place
@@ -145,23 +146,24 @@ final class LaneTasks {
     }
 
     /**
-     * Returns the <em>head</em> of each lane's key, which is the task with the lowest position among those that share the order and are
-     * open, PARKED, quarantined, or FAILED and unresolved.
+     * Returns the <em>head</em> of each lane's key, and the task that follows the head. The head has the lowest position among the tasks
+     * that share the order and are open, PARKED, quarantined, or FAILED and unresolved. Further elements of a list mean nothing.
      */
-    Map<Lane.Id, Candidate> heads(List<Lane.Id> lanes, LimitUsage usage) throws SQLException {
+    Map<Lane.Id, List<Candidate>> firstInOrder(List<Lane.Id> lanes, LimitUsage usage) throws SQLException {
         record Search(Lane.Id lane, String task) {}
         Map<Search, List<Candidate>> found = SubqueryBatch.byItem(
                 session,
-                HEAD.in(session),
+                FIRST_IN_ORDER.in(session),
                 JdbcClaim.parameters(request, Map.of()),
                 lanes.stream()
                         .flatMap(lane -> usage.orderedWith(lane.task()).stream().map(task -> new Search(lane, task))),
                 search -> parameters(search.lane.task(), Map.of("key", search.lane.key(), "task", search.task)),
                 Candidate::read);
-        Map<Lane.Id, Candidate> heads = new HashMap<>();
+        Map<Lane.Id, List<Candidate>> first = new HashMap<>();
         found.forEach((search, tasks) ->
-                tasks.forEach(task -> heads.merge(search.lane, task, (a, b) -> a.position() <= b.position() ? a : b)));
-        return heads;
+                first.computeIfAbsent(search.lane, lane -> new ArrayList<>()).addAll(tasks));
+        first.values().forEach(tasks -> tasks.sort(Comparator.comparingLong(Candidate::position)));
+        return first;
     }
 
     /** Protects tasks from changes until the claim ends. Returns those that are unchanged and not locked by others. */

@@ -332,6 +332,22 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     }
 
     @Test
+    void aLaneBehindABacklogOfItsKeySleepsUntilItsTaskIsNext() {
+        TaskLimit shared = new TaskLimit("account", Set.of("mail", "bill"), 0, null, false, true);
+        List<String> backlog = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
+        String urgent = submit("bill", "a", 5);
+        String sleeping = "SELECT task FROM ha_task_lane WHERE turn_at IS NULL";
+
+        for (String id : backlog.subList(0, 2)) {
+            assertThat(runNext(shared)).containsExactly(id);
+            assertThat(jdbc.queryForList(sleeping, String.class)).containsExactly("bill");
+        }
+
+        assertThat(runNext(shared)).containsExactly(backlog.get(2));
+        assertThat(runNext(shared)).containsExactly(urgent);
+    }
+
+    @Test
     void aHaltedKeyContinuesAfterAFailureOfAnotherNameIsResolved() {
         TaskLimit shared = new TaskLimit("account", Set.of("mail", "bill"), 0, null, false, true);
         String head = submit("mail", "a");
