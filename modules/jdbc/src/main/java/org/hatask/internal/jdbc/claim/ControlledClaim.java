@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Claims tasks from their lanes, under their {@link KeyLocks}. An instance runs once, on one thread.
  *
- * <p>The claim works in <em>passes</em>. A pass reads a few lanes and their first tasks in batches, decides in memory, and writes the
- * result. Another pass follows only if the decision needed more than the pass had read.
+ * <p>The claim works in <em>passes</em>. A pass applies a few signals, reads a few lanes and their first tasks in batches, decides in
+ * memory, and writes the result. Another pass follows only if the decision needed more than the pass had read.
  */
 final class ControlledClaim {
 
@@ -44,6 +44,9 @@ final class ControlledClaim {
     private static final int[] GROWTH = {1, 4, 32, 128};
 
     private static final int MAX_LANES = 128;
+
+    /** With fewer signals in a page, the usual arrivals between two claims would look like a backlog. */
+    private static final int MIN_SIGNALS = 8;
 
     /** How many further lanes a pass reads, because other claims may hold the first ones. */
     private static final int SPARE_LANES = 128;
@@ -104,15 +107,13 @@ final class ControlledClaim {
                 laneTable.session(),
                 usage,
                 dueQueues.keySet().stream().map(Lane.Id::withoutKey).toList());
-        List<TaskQueue> keyed = openQueues().filter(TaskQueue::keyed).toList();
-        if (!keyed.isEmpty()) {
-            laneTable.apply(signals.takeReady(laneTable, transaction.names(), keyed));
-            laneTable.wakeForLimits(keyed, usage);
-        }
-        for (int growth : GROWTH) {
-            if (stillWanted() == 0 || !new Pass(growth).run()) {
-                break;
-            }
+        laneTable.wakeForLimits(openQueuesWithKeys(), usage);
+        boolean mayFindMore = true;
+        for (int pass = 0; pass < GROWTH.length && mayFindMore && stillWanted() > 0; pass++) {
+            List<TaskQueue> keyed = openQueuesWithKeys();
+            int pageSize = Math.min(MAX_LANES, Math.max(MIN_SIGNALS, stillWanted()) * GROWTH[pass]);
+            boolean hasMoreSignals = !keyed.isEmpty() && signals.applyReady(laneTable, transaction.names(), keyed, pageSize);
+            mayFindMore = new Pass(GROWTH[pass]).run() || hasMoreSignals;
         }
         RateTable.save(laneTable.session(), usage);
         // Another claim soon could start nothing for these keys.
@@ -122,6 +123,10 @@ final class ControlledClaim {
 
     private Stream<TaskQueue> openQueues() {
         return dueQueues.keySet().stream().filter(queue -> usage.available(queue) > 0);
+    }
+
+    private List<TaskQueue> openQueuesWithKeys() {
+        return openQueues().filter(TaskQueue::keyed).toList();
     }
 
     private int stillWanted() {

@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -33,9 +34,6 @@ public final class LaneSignals {
     /** How many positions one id provides. */
     public static final int POSITIONS_PER_ID = 1 << 16;
 
-    private static final int PAGE = 128;
-    private static final int PAGES = 4;
-
     private static final String INSERT = """
             INSERT INTO {signals} (cluster, %s, due_at, ready_at)
             VALUES ({cluster}, :key, :task, :priority, :dueAt, GREATEST({now}, :notBefore))
@@ -54,13 +52,13 @@ public final class LaneSignals {
             WHERE cluster = {cluster} AND task = :task ORDER BY {fixed cluster, task} priority, key_hash
             """.formatted(COLUMNS));
 
-    private static final Sql NEXT_KEYS = Sql.first(PAGE, """
+    private static final Sql NEXT_KEYS = Sql.first(":size", """
             SELECT %s {index task_signal_lane}
             WHERE cluster = {cluster} AND task = :task AND priority = :priority AND key_hash > :after
             ORDER BY {fixed cluster, task, priority} key_hash
             """.formatted(COLUMNS));
 
-    static final Sql NEWEST_READY = SubqueryBatch.first(PAGE, """
+    static final Sql NEWEST_READY = SubqueryBatch.first(":size", """
             SELECT # AS slot, %s {index task_signal_ready}
             WHERE cluster = {cluster} AND task = :task# AND ready_at <= {now} ORDER BY {fixed cluster, task} ready_at DESC
             """.formatted(COLUMNS));
@@ -173,39 +171,46 @@ public final class LaneSignals {
     }
 
     /**
-     * Deletes and returns a bounded number of signals, and locks their keys. Starts with the newest signals that can let a task start now, so
-     * that these do not wait behind a backlog. If there is a backlog, also takes signals of each queue.
+     * Applies and deletes signals, and locks their keys. Takes a page of the newest signals that can let a task start now, so that these do
+     * not wait behind a backlog. If there is a backlog, also takes the next page of each queue, so that old signals do not starve.
+     *
+     * @return whether there is a backlog
      */
-    List<Signal> takeReady(LaneTable lanes, Set<String> names, List<TaskQueue> queues) throws SQLException {
-        SqlSession session = lanes.session();
+    boolean applyReady(LaneTable lanes, Set<String> names, List<TaskQueue> queues, int pageSize) throws SQLException {
         Map<String, List<Row>> newest = SubqueryBatch.byItem(
-                session, NEWEST_READY.in(session), Map.of(), names.stream(), task -> Map.of("task", task), Row::read);
-        List<Signal> taken = new ArrayList<>();
-        for (List<Row> rows : SqlSession.partition(
-                newest.values().stream().flatMap(List::stream).toList())) {
-            taken.addAll(take(lanes, rows));
-        }
+                lanes.session(),
+                NEWEST_READY.in(lanes.session()),
+                Map.of("size", pageSize),
+                names.stream(),
+                task -> Map.of("task", task),
+                Row::read);
+        Set<Row> rows = new LinkedHashSet<>();
+        newest.values().forEach(rows::addAll);
         for (TaskQueue queue : queues) {
-            if (newest.getOrDefault(queue.task(), List.of()).size() == PAGE) {
-                takeByKey(lanes, queue, taken);
+            if (newest.getOrDefault(queue.task(), List.of()).size() == pageSize) {
+                rows.addAll(nextKeys(lanes.session(), queue, pageSize));
             }
         }
-        return taken;
+        List<Signal> taken = new ArrayList<>();
+        for (List<Row> part : SqlSession.partition(List.copyOf(rows))) {
+            taken.addAll(take(lanes, part));
+        }
+        lanes.apply(taken);
+        return newest.values().stream().anyMatch(page -> page.size() == pageSize);
     }
 
     /** Skips to the next key after each page, so that the signals of one key cannot hide the others. */
-    private void takeByKey(LaneTable lanes, TaskQueue queue, List<Signal> taken) throws SQLException {
-        for (int page = 0; page < PAGES; page++) {
-            Map<String, ?> parameters = Map.of(
-                    "task", queue.task(), "priority", queue.priority(), "after", cursors.getOrDefault(queue, ""));
-            List<Row> rows = lanes.session().query(NEXT_KEYS.in(lanes.session()), parameters, Row::read);
-            taken.addAll(take(lanes, rows));
-            if (rows.size() == PAGE) {
-                cursors.put(queue, rows.get(PAGE - 1).signal().lane().key());
-            } else if (cursors.remove(queue) == null) {
-                return;
-            }
+    private List<Row> nextKeys(SqlSession session, TaskQueue queue, int pageSize) throws SQLException {
+        Map<String, Object> parameters = LaneTable.parameters(Lane.Id.withoutKey(queue));
+        parameters.put("after", cursors.getOrDefault(queue, ""));
+        parameters.put("size", pageSize);
+        List<Row> rows = session.query(NEXT_KEYS.in(session), parameters, Row::read);
+        if (rows.size() == pageSize) {
+            cursors.put(queue, rows.get(pageSize - 1).signal().lane().key());
+        } else {
+            cursors.remove(queue);
         }
+        return rows;
     }
 
     /** Deletes and returns the signals whose keys are not busy. The last holder may have applied one of them, which can be repeated. */

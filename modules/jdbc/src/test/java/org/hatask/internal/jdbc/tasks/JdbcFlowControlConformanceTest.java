@@ -796,6 +796,37 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).isEmpty();
     }
 
+    @Test
+    void aSmallClaimAppliesOnlyAFewSignalsOfAnImport() {
+        submitBurst("mail", 400, Duration.ZERO);
+
+        assertThat(store.claim(request(ORDERED).narrowedTo(Set.of("mail"), 4))).hasSize(4);
+
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).hasSizeGreaterThan(350);
+    }
+
+    @Test
+    void anOldSignalIsAppliedWhileNewSignalsKeepArriving() {
+        String old = submit("mail", "old");
+        List<String> started = new ArrayList<>();
+
+        for (int claim = 0; claim < 4; claim++) {
+            IntStream.range(0, 20).forEach(i -> submit("mail", "busy"));
+            started.addAll(succeed(store.claim(request(ORDERED).narrowedTo(Set.of("mail"), 1))));
+        }
+
+        assertThat(started).contains(old);
+    }
+
+    @Test
+    void aClaimLooksBeyondSignalsThatStartNothing() {
+        String waiting = submit("mail", "a");
+        submitBurst("mail", 100, Duration.ZERO);
+        jdbc.update("DELETE FROM ha_task WHERE id <> ?", waiting);
+
+        assertThat(runNext()).containsExactly(waiting);
+    }
+
     /** Claims at most one task of the name {@code mail}, and returns how often the claim has read the due lanes. */
     private int passesOfAClaim(TaskLimit limit, int expectedTasks) {
         RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
