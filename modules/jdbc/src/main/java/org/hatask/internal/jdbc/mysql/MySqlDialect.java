@@ -50,6 +50,10 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
     private static final Pattern INSERT =
             Pattern.compile("((?:INSERT|REPLACE) .+? VALUES )(.+?)( ON DUPLICATE KEY .+|)");
 
+    /** A table of the numbers in the JSON array {@code :ids}. */
+    private static final String WANTED_IDS =
+            "(SELECT wanted FROM JSON_TABLE(:ids, '$[*]' COLUMNS (wanted BIGINT PATH '$')) j) w";
+
     private static final int ER_NO_SUCH_THREAD = 1094;
 
     /** With a collation that is not binary, different idempotency keys would be equal. */
@@ -311,19 +315,18 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         }
     }
 
-    /** For a list, MySQL may also read other rows, and wait for their locks. */
+    /** For {@code id IN (...)}, MySQL may also read other rows, and wait for their locks. The join reads only the given rows. */
     @Override
     public void deleteSignals(SqlSession session, List<Long> ids) throws SQLException {
-        session.batch("DELETE FROM {signals} WHERE id = :id", ids, id -> Map.of("id", id));
+        String delete = "DELETE {signals} FROM " + WANTED_IDS + " STRAIGHT_JOIN {signals} {primaryKey} ON id = wanted";
+        session.update(delete, Map.of("ids", ids.toString()));
     }
 
     /** With {@code ORDER BY}, MySQL would lock all rows before it sorts them. It rejects {@code FOR UPDATE} directly on a JSON table. */
     @Override
     public List<Long> lockKeys(SqlSession session, List<Long> ids, int atMost, int idleSeconds) throws SQLException {
-        String lock = """
-                SELECT id FROM (SELECT wanted FROM JSON_TABLE(:ids, '$[*]' COLUMNS (wanted BIGINT PATH '$')) j) w
-                STRAIGHT_JOIN {keyLocks} {primaryKey} ON id = wanted LIMIT :atMost FOR UPDATE SKIP LOCKED
-                """;
+        String lock = "SELECT id FROM " + WANTED_IDS
+                + " STRAIGHT_JOIN {keyLocks} {primaryKey} ON id = wanted LIMIT :atMost FOR UPDATE SKIP LOCKED";
         return session.query(lock, Map.of("ids", ids.toString(), "atMost", atMost), row -> row.getLong("id"));
     }
 

@@ -796,6 +796,22 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3, 9})
+    void aClaimDeletesItsSignalsBesideAnUncommittedOneInATinyTable(int signals) {
+        submitBurst("mail", signals, Duration.ZERO);
+        if (database == Database.MYSQL) {
+            jdbc.execute("ANALYZE TABLE ha_task_signal"); // The planner now prefers to scan the table.
+        }
+
+        transaction.executeWithoutResult(status -> {
+            submit("mail", "a");
+            assertThat(onOtherThread(this::runNext)).hasSize(signals);
+        });
+
+        assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).hasSize(1);
+    }
+
     @Test
     void aSmallClaimAppliesOnlyAFewSignalsOfAnImport() {
         submitBurst("mail", 400, Duration.ZERO);
