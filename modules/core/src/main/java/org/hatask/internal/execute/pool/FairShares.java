@@ -59,6 +59,11 @@ public final class FairShares {
         return (int) Math.min((capacity - usedByOthers + 1) / 2 - usedByThisTask, Integer.MAX_VALUE);
     }
 
+    /** Returns how many slots no task uses. */
+    public synchronized long free() {
+        return capacity - totalUsed;
+    }
+
     public void release(String task) {
         release(task, 1);
     }

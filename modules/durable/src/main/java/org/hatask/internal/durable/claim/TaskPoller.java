@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -23,6 +24,9 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.durable.claim.ClaimPlanner.Demand;
+import org.hatask.internal.durable.claim.ClaimPlanner.Plan;
+import org.hatask.internal.durable.claim.ClaimPlanner.Selection;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.flow.LimitUsage;
 import org.hatask.internal.durable.model.ClaimRequest;
@@ -37,16 +41,10 @@ import org.hatask.internal.durable.worker.WorkerLease;
 import org.hatask.internal.durable.worker.WorkerSettings;
 
 /**
- * Claims due tasks for the free slots of this node. A slot is the capacity to execute one task. The poller also <em>prefetches</em>: it
- * claims tasks for which no slot is free yet, if such tasks have just finished quickly. Each claim has a fixed cost in the store, so short
- * tasks need large claims. One thread claims; any thread may read and set the volatile field.
+ * Runs the rounds of claims. For each claim, the poller collects the state of this node, asks the {@link ClaimPlanner}, and starts the tasks
+ * that the store returns. One thread claims; any thread may read and set the volatile field.
  */
 final class TaskPoller {
-
-    private static final int MAX_CLAIM_SIZE = 100;
-
-    /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities do not starve. */
-    private static final int CLAIMS_BY_PRIORITY = 4;
 
     private static final Duration OVERDUE_AFTER = Duration.ofMinutes(1);
 
@@ -64,6 +62,7 @@ final class TaskPoller {
     private final DurableDependencies dependencies;
     private final ClusterLimits limits;
     private final ClaimPacer pacer;
+    private final ClaimPlanner planner = new ClaimPlanner();
     private final TaskRegistry registry;
     private final WorkerSettings settings;
     private final LongSupplier nanoTime;
@@ -71,12 +70,6 @@ final class TaskPoller {
 
     /** The names and former names of this node's stored tasks. */
     private final List<String> storedNames;
-
-    /** The prefetch of each name whose last claim met a busy lock. A node that waits for a lock finishes few tasks, but is not slow. */
-    private final Map<String, Integer> postponedPrefetch = new HashMap<>();
-
-    /** The number of claims that have returned tasks. */
-    private long successfulClaims;
 
     private volatile boolean hasBacklog = true;
 
@@ -138,15 +131,14 @@ final class TaskPoller {
         List<TaskLimit> effective = limits.forClaim();
         Set<String> paused = pacer.startRound();
         omit(executable.keySet(), paused, effective).forEach(onExhausted);
-        // A claim may return any mix of names, so the name with the least capacity limits the size of the claim.
-        // The names with the most capacity therefore go first, and drop out if they have no further task.
+        // The names with the most capacity go first, and drop out if they have no further task.
         boolean moreMayBeDue;
         int namesBefore;
         do {
             namesBefore = executable.size();
-            moreMayBeDue = claim(worker, executable, effective, true, onExhausted);
+            moreMayBeDue = claim(worker, executable, effective, Selection.LARGEST, onExhausted);
         } while (!moreMayBeDue && executable.size() < namesBefore);
-        moreMayBeDue |= claim(worker, executable, effective, false, onExhausted);
+        moreMayBeDue |= claim(worker, executable, effective, Selection.ALL, onExhausted);
         pacer.finishRound();
         return moreMayBeDue;
     }
@@ -163,27 +155,6 @@ final class TaskPoller {
         return omitted;
     }
 
-    /**
-     * Returns how many tasks of this name may wait for a slot. Such a task may hold its ordered key, but must not use up a concurrency or a
-     * rate. A task with {@link NodeLoss#FAIL} would fail with this node although its method was never called.
-     */
-    private int prefetchCount(String task, int freeSlots, List<TaskLimit> effective) {
-        List<TaskLimit> ofTask = ClusterLimits.applyingTo(registry.names(task), effective);
-        if (!ofTask.stream().allMatch(TaskLimit::isOnlyAnOrder)
-                || registry.concurrency(task) != null
-                || registry.find(task).orElseThrow().onNodeLoss() == NodeLoss.FAIL) {
-            return 0;
-        }
-        Set<String> names = new HashSet<>(Set.of(task));
-        if (freeSlots > 0) {
-            // The names of an order are in the same claim, which a name without tasks would otherwise keep small.
-            ofTask.forEach(order -> names.addAll(order.tasks()));
-        }
-        return names.stream()
-                .mapToInt(claimedTasks::prefetchCount)
-                .reduce(postponedPrefetch.getOrDefault(task, 0), Math::max);
-    }
-
     private boolean isLimited(String task, List<TaskLimit> among) {
         return !ClusterLimits.applyingTo(registry.names(task), among).isEmpty();
     }
@@ -193,100 +164,66 @@ final class TaskPoller {
             String worker,
             Map<String, ClaimRequest.Claimable> executable,
             List<TaskLimit> effective,
-            boolean onlyLargest,
+            Selection selection,
             Consumer<String> onExhausted) {
-        Map<String, Integer> freeCapacity = claimedTasks.capacity(executable.keySet());
-        Map<String, Integer> capacity = new HashMap<>(freeCapacity);
         claimedTasks.forgetSlowTasks(nanoTime.getAsLong());
-        Map<String, Integer> prefetch = new HashMap<>(freeCapacity);
-        prefetch.replaceAll((task, slots) -> prefetchCount(task, slots, effective));
-        prefetch.forEach((task, count) -> capacity.merge(task, count, Integer::sum));
-        capacity.replaceAll(this::limitByVerdict);
-        capacity.values().removeIf(slots -> slots <= 0);
-        if (capacity.isEmpty()) {
+        Optional<Plan> planned =
+                planner.plan(demands(executable.keySet(), effective), selection, claimedTasks.finishingCapacity());
+        if (planned.isEmpty()) {
             return false;
         }
-        effective.forEach(limit -> equalize(capacity, limit));
-        int minCapacity = Collections.min(capacity.values());
-        int maxCapacity = Collections.max(capacity.values());
-        // All names have the same capacity, so the last claim covers them.
-        if (onlyLargest && minCapacity == maxCapacity) {
-            return false;
-        }
-        capacity.values().removeIf(slots -> onlyLargest && slots < maxCapacity);
-        int atMost = Math.min(
-                onlyLargest ? maxCapacity : minCapacity, Math.min(MAX_CLAIM_SIZE, claimedTasks.finishingCapacity()));
-        if (atMost <= 0) {
-            return false;
-        }
-        Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
-        wanted.keySet().retainAll(capacity.keySet());
-        boolean prefetches = wanted.keySet().stream().anyMatch(task -> freeCapacity.getOrDefault(task, 0) < atMost);
-        Lease holder = new Lease(worker, dependencies.cluster().view().self().id());
-        Instant overdueBefore = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY
-                ? store.now().minus(OVERDUE_AFTER)
-                : null;
-        ClaimRequest request = new ClaimRequest(
-                holder,
-                withFormerNames(wanted),
-                claimedTasks.barredIds(),
-                atMost,
-                prefetches,
-                effective,
-                overdueBefore,
-                claimedTasks.maxNodeDeaths());
-        List<TaskRecord> records = claimInStore(request, prefetch);
-        successfulClaims += records.isEmpty() ? 0 : 1;
+        Plan plan = planned.get();
+        ClaimRequest request = request(worker, plan, executable, effective);
+        List<TaskRecord> records = store.claim(request, pacer::retrySoon);
+        planner.onClaimed(plan, records.size());
         List<ClaimedTask> claimed = reconciler.withoutRepeatedClaims(records).stream()
                 .map(record -> toClaimed(record, request))
                 .toList();
         claimedTasks.add(claimed).forEach(runner::release);
         runner.startWaitingTasks();
-        hasBacklog = records.size() == atMost || wanted.size() < executable.size();
-        if (records.size() < atMost) {
-            wanted.keySet().forEach(onExhausted);
-            omit(executable.keySet(), wanted.keySet(), effective);
+        boolean isFull = records.size() == plan.atMost();
+        hasBacklog = isFull || plan.names().size() < executable.size();
+        if (!isFull) {
+            plan.names().forEach(onExhausted);
+            omit(executable.keySet(), plan.names(), effective);
         }
-        omit(executable.keySet(), pauseIdleNames(request, wanted.keySet(), records), effective);
+        omit(executable.keySet(), pauseIdleNames(request, plan.names(), records), effective);
         expectStarts(records, effective);
-        return records.size() == atMost;
+        return isFull;
     }
 
-    /** Makes the claim. After a busy lock, the names that got no task keep their prefetch for the next claim. */
-    private List<TaskRecord> claimInStore(ClaimRequest request, Map<String, Integer> prefetch) {
-        postponedPrefetch.keySet().removeAll(request.tasks().keySet());
-        List<TaskRecord> records = store.claim(request, () -> {
-            pacer.retrySoon();
-            prefetch.keySet().stream()
-                    .filter(request::isControlled)
-                    .forEach(task -> postponedPrefetch.put(task, prefetch.get(task)));
+    private List<Demand> demands(Set<String> names, List<TaskLimit> effective) {
+        Node self = dependencies.cluster().view().self();
+        List<Demand> demands = new ArrayList<>();
+        claimedTasks.capacity(names).forEach((name, freeSlots) -> {
+            TaskDefinition task = registry.find(name).orElseThrow();
+            // With NodeLoss.FAIL, a waiting task would fail with this node although its method was never called.
+            boolean mayWait = registry.concurrency(name) == null && task.onNodeLoss() != NodeLoss.FAIL;
+            demands.add(new Demand(
+                    name,
+                    freeSlots,
+                    claimedTasks.prefetchCount(name),
+                    mayWait,
+                    claimedTasks.fillsSharedSlots(name),
+                    ClusterLimits.applyingTo(task.names(), effective),
+                    dependencies.verdict().ask(self, task, dependencies.alternatives(task))));
         });
-        records.forEach(record -> postponedPrefetch.remove(registry.currentName(record.task())));
-        return records;
+        return demands;
     }
 
-    private int limitByVerdict(String name, int slots) {
-        TaskDefinition task = registry.find(name).orElseThrow();
-        return switch (dependencies
-                .verdict()
-                .ask(dependencies.cluster().view().self(), task, dependencies.alternatives(task))) {
-            case RUN -> slots;
-            case TRIAL -> Math.min(slots, 1);
-            case YIELD -> 0;
-        };
-    }
-
-    /**
-     * Gives the names of a limit their lowest capacity, so that they are in the same claim. Otherwise the name with the fewest running
-     * tasks would get each free place in the limit, whatever its priority.
-     */
-    private void equalize(Map<String, Integer> capacity, TaskLimit limit) {
-        List<String> names = limit.tasks().stream()
-                .map(registry::currentName)
-                .filter(capacity::containsKey)
-                .toList();
-        int lowest = names.stream().mapToInt(capacity::get).min().orElse(0);
-        names.forEach(name -> capacity.put(name, lowest));
+    private ClaimRequest request(
+            String worker, Plan plan, Map<String, ClaimRequest.Claimable> executable, List<TaskLimit> effective) {
+        Map<String, ClaimRequest.Claimable> wanted = new HashMap<>(executable);
+        wanted.keySet().retainAll(plan.names());
+        return new ClaimRequest(
+                new Lease(worker, dependencies.cluster().view().self().id()),
+                withFormerNames(wanted),
+                claimedTasks.barredIds(),
+                plan.atMost(),
+                plan.prefetches(),
+                effective,
+                plan.overdueFirst() ? store.now().minus(OVERDUE_AFTER) : null,
+                claimedTasks.maxNodeDeaths());
     }
 
     /** Pauses and returns the names with a key or a limit for which the claim has found nothing. */

@@ -23,15 +23,16 @@
  *       without a lease claims nothing.
  *   <li>{@code TaskPoller} lists the names that this node may execute now. It omits the names that {@code ClaimPacer} has paused: a claim
  *       for a key or a limit is expensive, so such a name pauses briefly after a claim that found nothing.
- *   <li>The poller computes the capacity of each name: its free slots, plus a prefetch if its tasks have just finished quickly. The verdict
- *       on this node's health may reduce the capacity to one trial, or to zero.
+ *   <li>{@code ClaimPlanner} computes the capacity of each name: its free slots, plus a prefetch if its tasks have just finished quickly.
+ *       Each claim has a fixed cost, so short tasks need large claims. A name that fills the last shared slot does not prefetch twice in a
+ *       row. The verdict on this node's health may reduce the capacity to one trial, or to zero.
  *   <li>A claim may return any mix of the requested names, so the least capacity among them limits its size. The poller therefore first
  *       claims for the names with the most capacity, and last for all remaining names.
  *   <li>The store returns tasks by priority, and then by due time. Every fifth successful claim takes overdue tasks first, so that low
- *       priorities do not starve. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
+ *       priorities get starts too. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
  *       earlier attempts still hold half of their name's slots here.
  *   <li>The tasks enter {@code ClaimedTasks}, and {@code AttemptRunner} starts those that get a slot. A task that gets no slot within half
- *       a second is released. If a claim was full, the next round follows at once.
+ *       a second is released, and keeps its due time. If a claim was full, the next round follows at once.
  *   <li>If announced tasks may remain, {@code TaskSignals} wakes another node. A lost signal only delays a task until the next poll.
  * </ol>
  *

@@ -347,6 +347,11 @@ public final class ClaimedTasks {
         return recent < Math.max(MIN_PREFETCH, startableCount(name)) ? 0 : recent;
     }
 
+    /** Returns whether no shared slot would be left if this name started as many tasks as it may. */
+    public synchronized boolean fillsSharedSlots(String name) {
+        return !ownSlots.containsKey(name) && sharedSlots.free() <= Math.max(0, sharedSlots.available(name));
+    }
+
     /** Returns whether this node executes a stream of very short tasks. */
     public synchronized boolean hasStream() {
         return lastFinished.size() > MIN_STREAM;

@@ -7,8 +7,6 @@ import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.Mockito.doAnswer;
 import static org.mockito.Mockito.spy;
 
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -165,28 +163,6 @@ class OrderedPrefetchTest {
         claim();
 
         assertThat(held()).hasSize(expected).isSubsetOf("a1", "b1", "c1");
-    }
-
-    @Test
-    void aBusyLockDoesNotShrinkTheNextClaim() throws SQLException {
-        finishQuickTasks(ORDERED);
-        submit(ORDERED, "a1", "b1", "c1");
-        try (Connection otherNode = stores.jdbc().getDataSource().getConnection()) {
-            otherNode.setAutoCommit(false);
-            otherNode.createStatement().execute("SELECT id FROM ha_task_lock FOR UPDATE");
-            claim();
-            advance(Duration.ofSeconds(1));
-            claim();
-            assertThat(held()).isEmpty();
-        }
-
-        advance(Duration.ofSeconds(1));
-        claim();
-        assertThat(held()).hasSize(3);
-
-        submit(ORDERED, "d1");
-        claim();
-        assertThat(held()).as("after the following claim").hasSize(3);
     }
 
     @Test

@@ -1,0 +1,141 @@
+package org.hatask.internal.durable.claim;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.health.Verdict;
+
+/**
+ * Decides which names the next claim requests, and how many tasks. The <em>capacity</em> of a name is the number of its tasks that this
+ * node can use: its free slots and its prefetch. The planner has no thread and does no I/O. The thread of the {@link TaskPoller} owns it.
+ */
+final class ClaimPlanner {
+
+    private static final int MAX_CLAIM_SIZE = 100;
+
+    /** After this many claims by priority, one claim first takes the overdue tasks, so that low priorities get starts too. */
+    private static final int CLAIMS_BY_PRIORITY = 4;
+
+    /** The names that a claim requests. A claim may return any mix of its names, so their least capacity limits its size. */
+    enum Selection {
+        /** The names with the most capacity, unless those are all names. */
+        LARGEST,
+        /** All names that have capacity. */
+        ALL
+    }
+
+    /**
+     * Describes a name that this node may execute.
+     *
+     * @param freeSlots how many more tasks could start at once; negative if tasks wait for a slot
+     * @param prefetch how many further tasks the name could start soon, by its recent speed
+     * @param mayWait whether the declaration of the task allows it to wait for a slot
+     * @param fillsSharedSlots whether the tasks that could start would leave no shared slot for another name
+     * @param limits the limits in the cluster that apply to the name
+     * @param verdict the verdict on this node's health for the name
+     */
+    record Demand(
+            String name,
+            int freeSlots,
+            int prefetch,
+            boolean mayWait,
+            boolean fillsSharedSlots,
+            List<TaskLimit> limits,
+            Verdict.Answer verdict) {}
+
+    /**
+     * Describes a claim.
+     *
+     * @param prefetches whether some of the tasks may have to wait for a slot
+     */
+    record Plan(Set<String> names, int atMost, boolean prefetches, boolean overdueFirst) {}
+
+    /** The names whose last claim has prefetched. */
+    private final Set<String> prefetchedLast = new HashSet<>();
+
+    /** The number of claims that have returned tasks. */
+    private long successfulClaims;
+
+    /**
+     * Returns the next claim; empty if the selection has no capacity.
+     *
+     * @param ceiling how many more tasks this node can take, whatever their names
+     */
+    Optional<Plan> plan(List<Demand> demands, Selection selection, int ceiling) {
+        Map<String, Integer> capacity = capacities(demands);
+        if (capacity.isEmpty() || ceiling <= 0) {
+            return Optional.empty();
+        }
+        int largest = Collections.max(capacity.values());
+        if (selection == Selection.LARGEST && !capacity.values().removeIf(count -> count < largest)) {
+            return Optional.empty();
+        }
+        int atMost = Math.min(Collections.min(capacity.values()), Math.min(MAX_CLAIM_SIZE, ceiling));
+        boolean prefetches =
+                demands.stream().anyMatch(demand -> capacity.containsKey(demand.name()) && demand.freeSlots() < atMost);
+        boolean overdueFirst = successfulClaims % (CLAIMS_BY_PRIORITY + 1) == CLAIMS_BY_PRIORITY;
+        return Optional.of(new Plan(capacity.keySet(), atMost, prefetches, overdueFirst));
+    }
+
+    /** Records how many tasks the claim of this plan has returned. */
+    void onClaimed(Plan plan, int tasks) {
+        successfulClaims += tasks > 0 ? 1 : 0;
+        if (plan.prefetches()) {
+            prefetchedLast.addAll(plan.names());
+        } else {
+            prefetchedLast.removeAll(plan.names());
+        }
+    }
+
+    /** Returns the capacity of each name that has any. */
+    private Map<String, Integer> capacities(List<Demand> demands) {
+        Map<String, List<Demand>> byLimit = new TreeMap<>();
+        for (Demand demand : demands) {
+            demand.limits()
+                    .forEach(limit -> byLimit.computeIfAbsent(limit.name(), name -> new ArrayList<>())
+                            .add(demand));
+        }
+        Map<String, Integer> capacity = new HashMap<>();
+        for (Demand demand : demands) {
+            int usable = demand.freeSlots() + prefetch(demand, byLimit);
+            if (usable > 0 && demand.verdict() != Verdict.Answer.YIELD) {
+                capacity.put(demand.name(), demand.verdict() == Verdict.Answer.TRIAL ? 1 : usable);
+            }
+        }
+        byLimit.values().forEach(sharing -> equalize(capacity, sharing));
+        return capacity;
+    }
+
+    private int prefetch(Demand demand, Map<String, List<Demand>> byLimit) {
+        if (!demand.mayWait() || !demand.limits().stream().allMatch(TaskLimit::isOnlyAnOrder)) {
+            return 0; // A task that waits for a slot may hold its ordered key, but must not use up a concurrency or a rate.
+        } else if (demand.fillsSharedSlots() && prefetchedLast.contains(demand.name())) {
+            return 0; // Prefetched tasks take each free slot at once. The last slot must become free, so that all names can compete.
+        } else if (demand.freeSlots() <= 0) {
+            return demand.prefetch();
+        }
+        // The names of an order are in the same claim, which a name without tasks would otherwise keep small.
+        return demand.limits().stream()
+                .flatMap(order -> byLimit.getOrDefault(order.name(), List.of()).stream())
+                .mapToInt(Demand::prefetch)
+                .reduce(demand.prefetch(), Math::max);
+    }
+
+    /**
+     * Gives the names of a limit their lowest capacity, so that they are in the same claim. Otherwise the name with the fewest running
+     * tasks would get each free place in the limit, whatever its priority.
+     */
+    private static void equalize(Map<String, Integer> capacity, List<Demand> sharing) {
+        List<String> names =
+                sharing.stream().map(Demand::name).filter(capacity::containsKey).toList();
+        int lowest = names.stream().mapToInt(capacity::get).min().orElse(0);
+        names.forEach(name -> capacity.put(name, lowest));
+    }
+}
