@@ -20,7 +20,7 @@ public final class DurableBenchmark {
 
     private static final List<Product> MAIN_PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);
     private static final List<String> MYSQL_SCENARIOS =
-            List.of("cold", "throughput", "latency", "idle", "kill", "scaling", "many-rates", "steps", "keys");
+            Stream.concat(Stream.of("cold", "throughput", "latency", "idle", "kill", "scaling"), ZonesBenchmark.SCENARIOS.stream().filter(scenario -> !scenario.equals("schedules"))).toList();
 
     /**
      * @param threads the executing threads of each worker

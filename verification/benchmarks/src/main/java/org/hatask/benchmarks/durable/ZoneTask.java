@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.Misfire;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
@@ -28,6 +29,14 @@ record ZoneTask(String bean, Class<?> type, String limit) {
 
     static class Keyed {
         @HaTask(delivery = Delivery.DURABLE)
+        public void work(@TaskKey String key, int millis) throws InterruptedException {
+            countAndSleep(millis);
+        }
+    }
+
+    /** Shares the limit of the name {@code ordered}. */
+    static class Urgent {
+        @HaTask(delivery = Delivery.DURABLE, priority = 5, limit = @Limit(name = "ordered", ordered = true))
         public void work(@TaskKey String key, int millis) throws InterruptedException {
             countAndSleep(millis);
         }

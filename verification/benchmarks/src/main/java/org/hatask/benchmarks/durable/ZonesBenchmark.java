@@ -26,11 +26,12 @@ import org.hatask.internal.durable.TaskManager;
  */
 final class ZonesBenchmark {
 
-    static final List<String> SCENARIOS = List.of("schedules", "many-rates", "steps", "keys");
+    static final List<String> SCENARIOS = List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names");
 
     /** The slots of a node with a default connection pool. */
     private static final int DEFAULT_SLOTS = 4;
 
+    private static final int IMPORTED = 10_000;
     private static final int SCHEDULES = 1000;
     private static final int SCHEDULING_THREADS = 8;
     private static final int SCHEDULES_POLL_MILLIS = 50;
@@ -42,11 +43,13 @@ final class ZonesBenchmark {
 
     private static final ZoneTask PLAIN = new ZoneTask("plain", ZoneTask.Plain.class, "");
 
+    private static final ZoneTask ORDERED = new ZoneTask("ordered", ZoneTask.Keyed.class, "ordered=true");
+
     /** The nodes never reach the concurrency and the rate, so the results show the ceilings of such limits. */
     private static final List<ZoneTask> KINDS = List.of(
             PLAIN,
             new ZoneTask("keyed", ZoneTask.Keyed.class, ""),
-            new ZoneTask("ordered", ZoneTask.Keyed.class, "ordered=true"),
+            ORDERED,
             new ZoneTask("concurrency", ZoneTask.Plain.class, "concurrency=1000"),
             new ZoneTask("rate", ZoneTask.Plain.class, "rate=10000/1s"));
 
@@ -115,6 +118,10 @@ final class ZonesBenchmark {
                         case "many-rates" -> measureManyRates(cluster, table);
                         case "steps" -> measureSteps(cluster, table);
                         case "keys" -> measureKeys(cluster, table);
+                        case "arrivals" -> measureArrivals(cluster, table);
+                        case "two-names" -> measureTwoNames(cluster, table);
+                        case "import" -> measureImport(cluster, table);
+                        case "busy-names" -> measureBusyNames(cluster, table);
                         default -> throw new IllegalArgumentException("'" + scenario + "' is not a known scenario.");
                     }
                 }
@@ -246,6 +253,53 @@ final class ZonesBenchmark {
         }
     }
 
+    /** Submits as many tasks as the slots could run, each by itself. */
+    private void measureArrivals(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(DEFAULT_SLOTS);
+        cluster.growTo(4, slots, kinds);
+        for (ZoneTask kind : kinds) {
+            Backlog load = Backlog.of("4 nodes", kind, 50, 4 * slots);
+            try (AutoCloseable delay = cluster.delayRoundTrips();
+                    AutoCloseable arrivals = cluster.submitOneByOne(kind, (int) load.maxPerSecond(), keys, load.millis())) {
+                measureRounds(cluster, table, kind.bean(), load);
+            }
+            cluster.bean(TaskManager.class).commands().pause(kind.name());
+        }
+    }
+
+    private void measureTwoNames(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(DEFAULT_SLOTS);
+        ZoneTask urgent = new ZoneTask("urgent", ZoneTask.Urgent.class, "");
+        cluster.growTo(3, slots, List.of(ORDERED, urgent));
+        Backlog backlog = Backlog.of("3 nodes", ORDERED, 50, 3 * slots);
+        measure(cluster, table, "one name", backlog);
+        try (AutoCloseable arrivals = cluster.submitOneByOne(urgent, 10, keys, backlog.millis())) {
+            measure(cluster, table, "two names", backlog);
+        }
+    }
+
+    private void measureImport(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(DEFAULT_SLOTS);
+        ZoneTask withoutKeys = new ZoneTask("import", ZoneTask.Plain.class, "");
+        cluster.growTo(1, slots, List.of(PLAIN, withoutKeys, ORDERED));
+        for (ZoneTask imported : List.of(withoutKeys, ORDERED)) {
+            cluster.fillBacklog(imported, IMPORTED, IMPORTED, 50);
+            String subject = imported == ORDERED ? "beside distinct keys" : "beside an import without keys";
+            measure(cluster, table, subject, Backlog.of("plain", PLAIN, 50, slots));
+            cluster.bean(TaskManager.class).commands().pause(imported.name());
+        }
+    }
+
+    private void measureBusyNames(ZoneCluster cluster, ResultTable table) throws Exception {
+        int slots = slotsOr(DEFAULT_SLOTS);
+        List<ZoneTask> names = IntStream.range(0, 10)
+                .mapToObj(number -> new ZoneTask("busy" + number, ZoneTask.Plain.class, ""))
+                .toList();
+        cluster.growTo(1, slots, names);
+        // One name may get all its slots for a while.
+        measure(cluster, table, "10 names", new Backlog("1 node", names, 20, slots * 1000.0 / 20));
+    }
+
     /** Runs the backlogs at the same time, and pauses their names afterwards. */
     private void measure(ZoneCluster cluster, ResultTable table, String subject, Backlog... backlogs) throws Exception {
         var commands = cluster.bean(TaskManager.class).commands();
@@ -260,15 +314,20 @@ final class ZonesBenchmark {
         }
         names.forEach(task -> commands.resume(task.name()));
         try (AutoCloseable delay = cluster.delayRoundTrips()) {
-            Thread.sleep(warmUpSeconds * 1000L);
-            for (int round = 1; round <= options.rounds(); round++) {
-                measureRound(cluster, table, subject, backlogs);
-            }
+            measureRounds(cluster, table, subject, backlogs);
             if (!names.stream().allMatch(cluster::hasBacklog)) {
                 throw new IllegalStateException("A backlog was used up before the end of its measurement.");
             }
         }
         names.forEach(task -> commands.pause(task.name()));
+    }
+
+    private void measureRounds(ZoneCluster cluster, ResultTable table, String subject, Backlog... backlogs)
+            throws InterruptedException {
+        Thread.sleep(warmUpSeconds * 1000L);
+        for (int round = 1; round <= options.rounds(); round++) {
+            measureRound(cluster, table, subject, backlogs);
+        }
     }
 
     private void measureRound(ZoneCluster cluster, ResultTable table, String subject, Backlog... backlogs)
