@@ -903,12 +903,11 @@ class ConsoleTest {
         open("n1", "nodes");
         awaitLevel("OK");
 
-        browser.click("#nodes .help summary");
-        browser.awaitText("#nodes .help", "Drain", "finishes its running tasks");
         focus(button("Drain " + worker));
         browser.press("Enter");
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
+        assertThat(browser.text("#confirm-text")).contains("finishes its running tasks");
         Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");
         // The close event reaches the page some time after the dialog has closed.
@@ -1114,7 +1113,6 @@ class ConsoleTest {
                     .doesNotContain("org.hatask", "reflect.");
             browser.click("#stack-trace summary");
             browser.awaitText("#stack-trace", "at org.hatask.");
-            assertThat(browser.text("#help")).contains("skips its finished steps", "repeats its finished steps");
             judge("steps");
 
             confirm(button("Restart orders.fulfil"));

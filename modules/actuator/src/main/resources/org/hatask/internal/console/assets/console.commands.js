@@ -26,7 +26,7 @@ export function actionCell(...buttons) {
  *
  * @param verb the action, such as Drain
  * @param label the text of the button, if that is not the verb
- * @param effect describes the consequences, as the tooltip, in the page's help and in the dialog. Should be equal in all rows of a table
+ * @param effect describes the consequences, as the tooltip and in the dialog
  * @param detail a further line in the dialog, such as the id of the subject
  * @param input the label of a text field in the dialog; omitted for no field
  * @param nodes the node ids to choose from in the dialog; omitted for no choice

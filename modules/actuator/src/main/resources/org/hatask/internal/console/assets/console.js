@@ -15,7 +15,7 @@ import { batchView, batchesView } from './console.batches.js';
 import { $, h, show } from './console.dom.js';
 import { nodesView } from './console.nodes.js';
 import { overviewView } from './console.overview.js';
-import { buttonHelp, empty } from './console.parts.js';
+import { empty } from './console.parts.js';
 import { sampleRates } from './console.rates.js';
 import { currentRoute, url } from './console.route.js';
 import { scheduleView, schedulesView } from './console.schedules.js';
@@ -128,7 +128,6 @@ function render() {
     const context = { report, params, now: Date.parse(report.now) + age, age, data };
     show($('cluster'), report.cluster);
     show($('tools'), view.tools?.(context));
-    show($('help'), buttonHelp($('tools')));
     show($('view'), view.render(context) || (!problem && empty('Loading …')));
   }
 }

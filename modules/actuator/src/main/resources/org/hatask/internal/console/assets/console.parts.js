@@ -5,22 +5,11 @@ import { number } from './console.text.js';
 
 const ROWS_SHOWN = 10;
 
-/** Renders a card, which ends with the explanations of its buttons. On a wide screen, two cards with `half` share a row. */
+/** Renders a card. On a wide screen, two cards with `half` share a row. */
 export function section({ id, title, note, tools, half }, ...content) {
-  const card = h('section', { id, class: half ? 'half' : null, 'aria-labelledby': `${id}-title` },
+  return h('section', { id, class: half ? 'half' : null, 'aria-labelledby': `${id}-title` },
     h('div', { class: 'head' }, h('h3', { id: `${id}-title` }, title), h('p', { id: `${id}-note` }, note), tools),
     content);
-  const help = buttonHelp(card);
-  if (help) {
-    card.append(h('details', { class: 'help', 'data-key': 'help' }, h('summary', null, 'What the buttons do'), help));
-  }
-  return card;
-}
-
-/** Lists the effects of the buttons in an element, because a touch screen shows no tooltips. Returns false if there is no button. */
-export function buttonHelp(element) {
-  const effects = new Map([...element.querySelectorAll('button[title]')].map(button => [button.textContent + button.title, button]));
-  return effects.size > 0 && h('dl', null, [...effects.values()].map(button => [h('dt', null, button.textContent), h('dd', null, button.title)]));
 }
 
 export function link(href, ...content) {
