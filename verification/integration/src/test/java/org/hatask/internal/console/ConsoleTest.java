@@ -649,8 +649,6 @@ class ConsoleTest {
             browser.click("[data-key=chip-Failed]");
             browser.awaitTrue("document.querySelectorAll('#schedules tbody tr').length === 1");
             browser.awaitText("#concerns", "Show the schedule");
-            browser.goTo("#/tasks?task=mail.send");
-            browser.awaitText("#failed-schedules", "customer-154");
             search("MER-153");
             browser.click("#by-schedule .chips a");
             browser.awaitText("#title", "mail.send, customer-153");

@@ -43,8 +43,8 @@ function nameOf({ task, id }) {
 }
 
 /** Renders a link to each schedule. */
-export function scheduleChips(label, schedules) {
-  return chips(label, schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })));
+export function scheduleChips(schedules) {
+  return chips('Schedules', schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })));
 }
 
 function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q, after }, now) {

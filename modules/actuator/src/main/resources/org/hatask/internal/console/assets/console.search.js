@@ -45,7 +45,7 @@ function results(report, params, { byId, byKey, byText, scheduled, batch }, now)
     names.length > 0 && section({ id: 'by-name', title: 'Names' }, chips('Names', names.map(name => ({ text: name, href: url('tasks', { task: name }) })))),
     scheduled?.schedules.length > 0 && section(
       { id: 'by-schedule', title: 'Schedules', tools: link(url('schedules', { q: text, task: params.task }), 'All matching schedules') },
-      scheduleChips('Schedules', scheduled.schedules)),
+      scheduleChips(scheduled.schedules)),
     byKey?.tasks?.length > 0 && section(
       { id: 'by-key', title: 'Tasks with this key', tools: link(url('tasks', { key: text, task: params.task, state: 'all' }), 'All tasks with this key') },
       taskTable(byKey.tasks, now)),

@@ -9,7 +9,6 @@ import { bulkCommand, command } from './console.commands.js';
 import { h } from './console.dom.js';
 import { badge, cell, chips, empty, failed, figure, folded, link, longCell, pages, rowHeader, section, unknown } from './console.parts.js';
 import { taskUrl, url } from './console.route.js';
-import { scheduleChips } from './console.schedules.js';
 import { taskTable } from './console.task.js';
 import { counted, duration, isoMillis, localMinute, moment, number, plural } from './console.text.js';
 
@@ -35,8 +34,6 @@ export const tasksView = {
       durable,
       errors: hasOnlyFailures(filter) && await read('/errors', filter),
       activity: (params.task ? !params.error : !isFiltered(params)) && await loadActivity(params.task),
-      // The failures of a name describe only the newest one, which may be a task or another schedule.
-      failedSchedules: durable.failures.some(({ task }) => task === params.task) && await read('/schedules', { task: params.task, state: 'failed', limit: PAGE }),
       limits: !isFiltered(params) && await read('/limits'),
     };
   },
@@ -52,7 +49,6 @@ export const tasksView = {
     const hasList = durable && (!params.task || params.task in durable.byTask || durable.tasks.length > 0 || params.state);
     const sections = [
       durable && fullSlots(durable, params.task),
-      durable && failedSchedules(durable, data.failedSchedules?.schedules, params.task),
       isIndex && durable && names(durable, stored, activity),
       errors?.groups?.length > 0 && errorGroups(errors, params, now),
       params.task && activity && section({ id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' }, charts(activity, now)),
@@ -144,14 +140,6 @@ function fullSlots({ waitingForSlots }, name) {
 }
 
 // ---- Errors
-
-/** Renders links to the schedules whose runs have failed. */
-function failedSchedules({ failures }, ofName, name) {
-  const all = ofName?.length > 0 ? ofName
-    : failures.filter(({ task, scheduleId }) => typeof scheduleId === 'string' && (!name || task === name)).map(({ task, scheduleId }) => ({ task, id: scheduleId }));
-  const tools = link(url('schedules', { task: name, state: 'failed' }), 'All failed schedules');
-  return all.length > 0 && section({ id: 'failed-schedules', title: 'Failed schedules', tools }, scheduleChips('Failed schedules', all));
-}
 
 function errorGroups({ groups, types, omitted, next }, params, now) {
   const urlOf = error => url('tasks', { ...params, error, after: null });
