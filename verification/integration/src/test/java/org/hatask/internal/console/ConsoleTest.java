@@ -75,10 +75,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -301,6 +305,22 @@ class ConsoleTest {
     @Import(Mail.class)
     static class Shop {}
 
+    /** Declares the tasks {@code mail0.send} to {@code mail19.send}. */
+    static class TwentyMails implements ImportBeanDefinitionRegistrar {
+
+        @Override
+        public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
+            for (int i = 0; i < 20; i++) {
+                registry.registerBeanDefinition("mail" + i, new RootBeanDefinition(Mail.class));
+            }
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(TwentyMails.class)
+    static class ManyNames {}
+
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
     @WithoutLogin
@@ -506,8 +526,7 @@ class ConsoleTest {
         browser.awaitText("#work", "calls", "unresolved failures", "Succeeded", "Backlog");
         assertThat(browser.text("#events")).contains(" master in epoch");
         browser.awaitTrue("document.title === 'Overview · OK · test'");
-        assertThat(browser.evaluate("document.getElementById('work').getBoundingClientRect().bottom")
-                        .asInt())
+        assertThat(edge("bottom", "#work"))
                 .as("the end of the work, which belongs on the first screen")
                 .isLessThan(900);
         judgeFully("overview");
@@ -526,6 +545,42 @@ class ConsoleTest {
         // A page from an earlier test may have polled a node that has been stopped.
         assertThat(browser.errors().stream().skip(before))
                 .noneMatch(complaint -> complaint.contains("//127.0.0.1:" + nodes.port("n1") + "/"));
+    }
+
+    @Test
+    void theFirstTasksAreOnTheFirstScreenAlsoWithTwoConcernsAndTwentyNames() throws Exception {
+        nodes.start(ManyNames.class, "names", "ha.cluster=names");
+        try {
+            HaTasks durable = nodes.bean("names", HaTasks.class);
+            for (int i = 0; i < 20; i++) {
+                durable.prepare("mail" + i + ".send", "anna", 5)
+                        .startAfter(Duration.ofDays(1))
+                        .submit();
+            }
+            durable.prepare("mail0.send", "bert", 3).submit();
+            durable.prepare("mail1.send", "bert", 3).submit();
+            open("names", "tasks");
+            browser.resize(1400, 900);
+            browser.awaitText("#concerns", "mail0.send has 1 failed", "mail1.send has 1 failed");
+            browser.awaitText("#names", "10 more");
+            picture("twenty-names");
+
+            assertThat(edge("top", "#durable tbody tr")).isLessThan(450);
+            assertThat(edge("bottom", "#durable tbody tr:nth-child(5)")).isLessThan(900);
+
+            browser.click("#concerns a");
+            browser.awaitText("#errors", "is full");
+            picture("twenty-names-failures");
+            assertThat(edge("bottom", "#durable tbody tr")).isLessThan(900);
+        } finally {
+            nodes.stop("names");
+        }
+    }
+
+    /** Returns the distance of an element's edge from the top of the page, in pixels. */
+    private static int edge(String side, String selector) {
+        String box = "document.querySelector(" + Browser.quoted(selector) + ").getBoundingClientRect()";
+        return browser.evaluate("scrollY + " + box + "." + side).asInt();
     }
 
     @Test

@@ -13,6 +13,10 @@ import { taskTable } from './console.task.js';
 import { counted, duration, isoMillis, localMinute, moment, number, plural } from './console.text.js';
 
 const PAGE = 20;
+/** Fewer, because the table of names follows the list of all names. */
+const INDEX_PAGE = 10;
+/** Few, because the errors precede the list. */
+const ERRORS_SHOWN = 3;
 /** The node stops counting the unresolved failures of a name at this number. */
 const FAILURE_CAP = 1000;
 
@@ -29,7 +33,7 @@ export const tasksView = {
   parent: params => isFiltered(params) && { href: url('tasks'), text: 'Tasks' },
   async load(params) {
     const filter = filterOf(params);
-    const durable = await read('/durable', { ...filter, after: params.after, limit: PAGE });
+    const durable = await read('/durable', { ...filter, after: params.after, limit: isFiltered(params) ? PAGE : INDEX_PAGE });
     return !durable ? {} : {
       durable,
       errors: hasOnlyFailures(filter) && await read('/errors', filter),
@@ -47,12 +51,13 @@ export const tasksView = {
     const called = declared.filter(task => !stored.includes(task));
     // A name that was never stored belongs to direct calls or a schedule.
     const hasList = durable && (!params.task || params.task in durable.byTask || durable.tasks.length > 0 || params.state);
+    // The list belongs on the first screen. Only the errors precede the list, because they filter it.
     const sections = [
+      errors?.groups?.length > 0 && errorGroups(errors, params, now),
+      hasList && list(durable, errors, params, now),
       durable && fullSlots(durable, params.task),
       isIndex && durable && names(durable, stored, activity),
-      errors?.groups?.length > 0 && errorGroups(errors, params, now),
       params.task && activity && section({ id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' }, charts(activity, now)),
-      hasList && list(durable, errors, params, now),
       !isIndex && durable && stored.length > 0 && declaration(stored[0], report.members),
       (called.length > 0 || (isIndex && declared.length === 0)) && calls(report, called, isIndex),
       limited?.limits?.length > 0 && limits(limited.limits, limited.countCap),
@@ -151,7 +156,7 @@ function errorGroups({ groups, types, omitted, next }, params, now) {
     cell('Last', moment(group.last, now)),
     longCell('Latest task', link(taskUrl(group.examples[0].id), group.examples[0].id))));
   return section({ id: 'errors', title: 'Errors', note: next ? 'of the newest failed tasks; older tasks are not counted' : 'Failed tasks with the same kind of error' },
-    folded('Errors', ['Error', '#Tasks', 'First', 'Last', 'Latest task'], rows),
+    folded('Errors', ['Error', '#Tasks', 'First', 'Last', 'Latest task'], rows, ERRORS_SHOWN),
     omitted > 0 && [
       h('p', { class: 'empty' }, `${plural(omitted, 'further task has', 'further tasks have')} rarer errors. Select them by the type of the error:`),
       chips('Types of errors', Object.entries(types).map(([type, tasks]) => ({ text: type, href: urlOf(type), count: count(tasks) }))),
