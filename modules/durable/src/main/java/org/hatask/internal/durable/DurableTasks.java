@@ -654,12 +654,10 @@ public final class DurableTasks implements HaTasks, DurableCalls {
      * @throws IllegalStateException with the reason if the task cannot run again
      */
     public TaskRecord runAgain(TaskRecord original) {
-        requireCopyable(original);
-        TaskDefinition task = registry.get()
-                .find(original.task())
-                .filter(TaskDefinition::isDurable)
-                .orElseThrow(() -> new IllegalStateException("This node has no durable task '" + original.task()
-                        + "'. Send the command to a node that has the task."));
+        reads.explainNotCopyable(original).ifPresent(reason -> {
+            throw new IllegalStateException(reason);
+        });
+        TaskDefinition task = registry.get().find(original.task()).orElseThrow();
         try {
             codec.readArguments(task, original.arguments().getBytes(StandardCharsets.UTF_8));
         } catch (CodecException e) {
@@ -672,23 +670,6 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         copy.context = original.context();
         return submit(List.of(copy), manager::nextId, stored -> {}, reason -> {})
                 .get(0);
-    }
-
-    private static void requireCopyable(TaskRecord task) {
-        if (task.schedule() != null) {
-            throw new IllegalStateException("The task is a scheduled run. Run its schedule instead.");
-        }
-        if (task.failureOf() != null) {
-            throw new IllegalStateException("The task is a failure handler, which only a failure can start.");
-        }
-        if (task.batch() != null) {
-            throw new IllegalStateException(
-                    "The task is part of batch " + task.batch().batchId() + ", and cannot run outside that batch.");
-        }
-        if (task.state() != TaskState.SUCCEEDED && task.state() != TaskState.CANCELLED) {
-            throw new IllegalStateException(
-                    "The task is " + task.state() + ": only a SUCCEEDED or CANCELLED task can run again.");
-        }
     }
 
     @Override

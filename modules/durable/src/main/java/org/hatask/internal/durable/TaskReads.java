@@ -8,7 +8,9 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.hatask.HaException;
+import org.hatask.TaskState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.admin.ActivityHistory;
 import org.hatask.internal.durable.admin.RequestQueue;
@@ -113,6 +115,25 @@ public final class TaskReads {
     /** Returns whether the later tasks of this task's key wait until an operator retries or cancels the task. */
     public boolean haltsKey(TaskRecord task) {
         return HaltedKeys.halts(task) && manager.limits().isOrdered(task.task());
+    }
+
+    /** Returns the reason why this node cannot {@linkplain DurableTasks#runAgain submit a copy} of the task, if there is one. */
+    public Optional<String> explainNotCopyable(TaskRecord task) {
+        if (task.schedule() != null) {
+            return Optional.of("The task is a scheduled run. Run its schedule instead.");
+        }
+        if (task.failureOf() != null) {
+            return Optional.of("The task is a failure handler, which only a failure can start.");
+        }
+        if (task.batch() != null) {
+            return Optional.of("The task is part of batch " + task.batch().batchId() + ", and cannot run alone.");
+        }
+        if (task.state() != TaskState.SUCCEEDED && task.state() != TaskState.CANCELLED) {
+            return Optional.of("The task is " + task.state() + ": only a SUCCEEDED or CANCELLED task can run again.");
+        }
+        return registry().find(task.task()).filter(TaskDefinition::isDurable).isPresent()
+                ? Optional.empty()
+                : Optional.of("This node has no durable task '" + task.task() + "'. Use a node that has the task.");
     }
 
     public TaskCounts counts() {

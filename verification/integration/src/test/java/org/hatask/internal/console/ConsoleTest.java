@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.BatchResult;
 import org.hatask.Delivery;
+import org.hatask.FailedTask;
 import org.hatask.HaCluster;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
@@ -273,6 +274,33 @@ class ConsoleTest {
     @WithoutLogin
     @Import(Printer.class)
     static class Printing {}
+
+    static class Payments {
+
+        @HaTask(name = "charge", delivery = Delivery.DURABLE, onFailure = "refund")
+        public void charge() {
+            throw new IllegalStateException("the card was declined");
+        }
+
+        @HaTask(name = "refund", delivery = Delivery.DURABLE)
+        public void refund(FailedTask failed) {}
+
+        @HaTask(name = "collect", delivery = Delivery.DURABLE)
+        public void collect() throws InterruptedException {
+            RELEASED.await();
+        }
+
+        @HaTask(name = "close", delivery = Delivery.DURABLE)
+        public void close() {}
+
+        @HaTask(role = Role.MASTER, group = "payouts")
+        public void pay() {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import({Payments.class, Mail.class})
+    static class Paying {}
 
     static class Wordy {
 
@@ -897,6 +925,55 @@ class ConsoleTest {
     }
 
     @Test
+    void aCommandThatTheNodeWouldRefuseIsNotOffered() {
+        nodes.start(Paying.class, "paying", "ha.cluster=paying");
+        try {
+            HaTasks durable = nodes.bean("paying", HaTasks.class);
+            HaSchedules schedules = nodes.bean("paying", HaSchedules.class);
+            Runnable child = () -> durable.prepare("mail.send", "ann", 3).submit();
+            String batch = durable.batch("close", child);
+            durable.prepare("charge").submit();
+            schedules.put("collect", "eu", Timing.cron("0 0 2 29 2 MON", ZoneOffset.UTC));
+            schedules.runNow("collect", "eu", null);
+
+            // No other node could take over.
+            open("paying", "nodes");
+            browser.awaitText("#groups", "payouts", "paying");
+            browser.awaitText("#nodes", "MASTER");
+            awaitCommands("#view", "");
+
+            // Runs do not overlap.
+            browser.goTo("#/schedules/schedule?task=collect&id=eu");
+            awaitCommands("#tools", "Pause, Change, Cancel the run");
+            confirm("#tools [data-action=cancel]");
+            awaitCommands("#tools", "Run now, Pause, Change");
+
+            // Only a failure can start a handler.
+            browser.goTo("#/tasks?task=refund&state=SUCCEEDED");
+            browser.click("#durable tbody th a");
+            awaitCommands("#tools", "Delete");
+
+            // A batch needs its children, and stays while a child has an unresolved failure.
+            browser.goTo("#/batches/batch?id=" + batch);
+            browser.awaitText("#tools", "SUCCEEDED");
+            awaitCommands("#tools", "Retry failed");
+            browser.click("#failures tbody th a");
+            awaitCommands("#tools", "Retry, Dismiss");
+            confirm("#tools [data-action=dismiss]");
+            browser.goTo("#/batches/batch?id=" + batch);
+            awaitCommands("#tools", "Retry failed, Delete");
+            confirm("#tools [data-action=delete]");
+        } finally {
+            nodes.stop("paying");
+        }
+    }
+
+    private static void awaitCommands(String selector, String labels) {
+        String buttons = "[...document.querySelectorAll('" + selector + " [data-action]')]";
+        browser.awaitTrue(buttons + ".map(each => each.textContent).join(', ') === " + Browser.quoted(labels));
+    }
+
+    @Test
     void aRefreshKeepsTheFocusTypedTextTheSelectionAndTheDialog() {
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         String first = durable.prepare("desk.confirm", "t-first").submit().id();
@@ -1514,6 +1591,9 @@ class ConsoleTest {
                 assertThat(browser.text("#summary")).startsWith("MASTER ").contains(" cannot run", " since "));
         try {
             judge("no-master");
+            show("nodes");
+            browser.awaitText("#nodes", "Commands");
+            awaitCommands("#nodes", "");
         } finally {
             nodes.zooKeeper().restart();
         }

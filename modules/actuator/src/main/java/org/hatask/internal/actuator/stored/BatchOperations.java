@@ -24,7 +24,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the section {@code batches} of {@code HaEndpoint}. Thread-safe. */
-public final class BatchOperations {
+public record BatchOperations(TaskManager manager, boolean showsValues) {
 
     /**
      * One page of batches, newest first.
@@ -39,6 +39,7 @@ public final class BatchOperations {
     /**
      * One batch.
      *
+     * @param allowsDelete whether the command {@code delete} applies to the batch
      * @param failures one page of the batch's children and {@code then} tasks, among {@value TaskPage#MAX_EXAMINED} of the cluster's
      *     failed and parked tasks
      * @param next the value of {@code after} for the next page; null on the last page
@@ -46,6 +47,7 @@ public final class BatchOperations {
     @JsonInclude(JsonInclude.Include.NON_NULL)
     public record BatchDetail(
             BatchReport batch,
+            boolean allowsDelete,
             List<DurableTaskInfo> failures,
             @Nullable String next) {}
 
@@ -55,14 +57,6 @@ public final class BatchOperations {
      * @param batch the batch after the command
      */
     public record BatchResponse(String message, BatchReport batch) {}
-
-    private final TaskManager manager;
-    private final boolean showsValues;
-
-    public BatchOperations(TaskManager manager, boolean showsValues) {
-        this.manager = manager;
-        this.showsValues = showsValues;
-    }
 
     /** Returns a {@link BatchPage}. */
     public @Nullable Object overview(
@@ -128,6 +122,7 @@ public final class BatchOperations {
         List<TaskRecord> failures = page.tasks();
         return new BatchDetail(
                 report(batch),
+                manager.batches().explainNotDeletable(batch.id()).isEmpty(),
                 DurableTaskInfo.listOf(
                         showsValues ? reads.newLoader().loadOrKeepSummaries(failures) : failures, reads, showsValues),
                 Objects.toString(page.next(), null));

@@ -120,9 +120,8 @@ public final class DurableTaskCommands {
     }
 
     private ChunkResponse delete(String id) {
-        TaskRecord task = find(id);
         return orConflict(() -> {
-            commands.delete(task);
+            commands.delete(find(id));
             return new ChunkResponse("The task is deleted.", 1, 0, null, null);
         });
     }

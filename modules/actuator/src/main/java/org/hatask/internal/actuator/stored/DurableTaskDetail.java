@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * One task with its attempts and its finished steps.
  *
  * @param user the submitting user, whose authority the task carries; null if there is none
+ * @param allowsRerun whether this node accepts the command {@code rerun} for the task, provided that it can read the arguments
  * @param steps the latest finished steps, oldest first; empty after a success, or if this node cannot read the checkpoint
  * @param stepCount the number of all finished steps
  * @param failedStep the step in which the latest failure has happened, or null
@@ -37,6 +38,7 @@ public record DurableTaskDetail(
         @Nullable String user,
         int nodeDeaths,
         boolean cancelRequested,
+        boolean allowsRerun,
         boolean hasCheckpoint,
         List<FinishedStep> steps,
         int stepCount,
@@ -95,6 +97,7 @@ public record DurableTaskDetail(
                 reads.userOf(task).map(StoreRequests::sanitize).orElse(null),
                 task.nodeDeaths(),
                 task.cancelRequested(),
+                reads.explainNotCopyable(task).isEmpty(),
                 hasCheckpoint,
                 steps,
                 stepCount,

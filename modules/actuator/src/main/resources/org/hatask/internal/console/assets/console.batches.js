@@ -21,7 +21,7 @@ export const batchView = {
   title: ({ id }) => id,
   parent: () => ({ href: url('batches'), text: 'Batches' }),
   load: ({ id, after }) => readSubject(`/batches/${encodeURIComponent(id)}`, { after }),
-  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch), deleteCommand(data.batch)],
+  tools: ({ data }) => data && [stateOf(data.batch), batchCommands(data.batch), deleteCommand(data)],
   render({ data, params, now }) {
     if (data === null) {
       return empty('There is no batch with this id. A finished batch is deleted when its retention ends.');
@@ -87,8 +87,8 @@ function progress(batch) {
   ];
 }
 
-function deleteCommand({ id, parent, then, endedAt }) {
-  return Boolean(endedAt) && command({
+function deleteCommand({ batch: { id, parent, then }, allowsDelete }) {
+  return allowsDelete && command({
     verb: 'Delete', subject: `the batch of ${parent ?? then}`, path: '/batches', body: () => ({ id }),
     effect: `The batch is deleted with its children and with ${then}. Its parent and its inner batches stay. This cannot be undone.`,
   });

@@ -56,7 +56,8 @@ function shares({ partitions, masters, masterless }) {
 /** Omits Promote and Demote for a partitioned group, whose partitions are moved through the endpoint. */
 function groupCommands({ name, partitions, masters, drained = [] }, members) {
   const owners = masters.map(master => master.id);
-  const eligible = members.filter(node => node.state === 'UP' && node.masterEligible && !drained.includes(node.id)).map(node => node.id);
+  const eligible = members.filter(node => node.state === 'UP' && node.masterEligible && node.acceptsTasks && !drained.includes(node.id)).map(node => node.id);
+  const replaceable = ids => ids.filter(id => eligible.some(other => other !== id));
   const forNodes = (verb, nodes, effect, epoch) => nodes.length > 0 && command({
     verb, subject: `a node for ${name}`, effect, nodes,
     body: ({ node }) => ({ node, group: name, epoch }),
@@ -65,9 +66,9 @@ function groupCommands({ name, partitions, masters, drained = [] }, members) {
     partitions === 1 && [
       forNodes('Promote', eligible.filter(id => !owners.includes(id)),
         'The node becomes master of the group. The current master hands over gracefully.', masters[0]?.epoch),
-      forNodes('Demote', owners, 'Another node becomes master of the group.', masters[0]?.epoch),
+      forNodes('Demote', replaceable(owners), 'Another node becomes master of the group.', masters[0]?.epoch),
     ],
-    forNodes('Drain', eligible, 'The node is not master of the group until you resume it, also after a restart.'),
+    forNodes('Drain', replaceable(eligible), 'The node is not master of the group until you resume it, also after a restart.'),
     forNodes('Resume', drained, 'The node may be master of the group again.'),
   ];
 }

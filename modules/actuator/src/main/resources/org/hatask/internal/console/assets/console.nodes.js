@@ -24,6 +24,8 @@ export const nodesView = {
 
 function members(report, now) {
   const hasReasons = report.members.some(node => reason(node, now));
+  // Without its coordination store, the node refuses every command for a node.
+  const isConnected = report.coordination.state === 'CONNECTED' && report.node.state !== 'JOINING';
   const rows = report.members.map(node => memberRow(node, report,
     figure('Up for', since(node.since, now)),
     hasReasons && longCell('Reason', reason(node, now) || unknown()),
@@ -31,9 +33,9 @@ function members(report, now) {
     figure('Executed', node.totals ? number(node.totals.executed) : unknown()),
     figure('Load', node.load?.system?.toFixed(2) ?? unknown()),
     cell('Heap', node.load ? heap(node.load) : unknown()),
-    actionCell(nodeCommands(node, report))));
+    actionCell(isConnected && nodeCommands(node, report))));
   const departed = report.departed.map(node => departedRow(node, now, hasReasons ? 9 : 8,
-    actionCell(nodeCommand('Dismiss', node, 'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.'))));
+    actionCell(isConnected && nodeCommand('Dismiss', node, 'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.'))));
   return table('Nodes', ['Node', 'Role', 'State', '#Up for', hasReasons && 'Reason', '#Calls', '#In flight', '#Executed', '#Load', 'Heap', commandsColumn],
     [rows, departed]);
 }
@@ -116,15 +118,21 @@ function ownedGroups(leads = {}) {
     : `master of ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`);
 }
 
+/** Omits the commands that the class CommandRules refuses, as far as the report shows the reason. */
 function nodeCommands(node, report) {
-  const { master, topology } = report;
+  const { master, appointed, architecture, members: all } = report;
   const isMaster = roleOf(node, report) === 'MASTER';
+  const isManual = architecture.election === 'manual';
+  const others = all.filter(other => other.id !== node.id && other.state === 'UP' && other.acceptsTasks);
+  const hasSuccessor = others.some(other => other.masterEligible);
+  const mustStayMaster = isManual ? appointed?.node === node.id : isMaster && !hasSuccessor;
   return [
     !isMaster && node.state === 'UP' && node.masterEligible && node.acceptsTasks && nodeCommand('Promote', node,
       `The node becomes master. ${master ? `${master.id} hands over gracefully.` : 'There is no master now.'}`, master?.epoch),
-    isMaster && nodeCommand('Demote', node,
-      `The node stops being master, and ${topology === 'cluster' ? 'another node is elected' : 'there is no master until a node is promoted'}.`, master?.epoch),
-    node.state === 'UP' && nodeCommand('Drain', node, 'The node finishes its running tasks and gets no new ones, except calls that go to every node. '
+    isMaster && (isManual || hasSuccessor) && nodeCommand('Demote', node,
+      `The node stops being master, and ${isManual ? 'there is no master until a node is promoted' : 'another node is elected'}.`, master?.epoch),
+    node.state === 'UP' && others.length > 0 && !mustStayMaster && nodeCommand('Drain', node,
+      'The node finishes its running tasks and gets no new ones, except calls that go to every node. '
       + 'It is not master, and its readiness probe fails. This lasts until you resume the node, also after a restart.'),
     node.state === 'DRAINED' && nodeCommand('Resume', node, 'The node is no longer drained, so it gets tasks again.'),
   ];

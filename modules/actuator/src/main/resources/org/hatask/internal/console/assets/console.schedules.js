@@ -184,7 +184,8 @@ function retryCommand({ schedule, failedTaskId: id }) {
 function mainCommands(schedule, isNamePaused) {
   const scope = isNamePaused ? ` This applies to all schedules and durable tasks of the name ${schedule.task}.` : '';
   return [
-    scheduleCommand(schedule, {
+    // Runs do not overlap.
+    schedule.state !== 'RUNNING' && scheduleCommand(schedule, {
       verb: 'Run', label: 'Run now', effect: 'The task runs now, in addition to its scheduled times. To repeat a failed run, use Retry on the page of the schedule instead.',
       input: 'For a past time, such as 2026-03-01T02:00:00Z (optional)', body: scheduledTime => ({ scheduledTime }),
     }),

@@ -22,7 +22,8 @@ export const taskView = {
   parent: () => ({ href: url('tasks'), text: 'Tasks' }),
   async load({ id }) {
     const detail = await readSubject(`/durable/${encodeURIComponent(id)}`);
-    return detail && { ...detail, failedBatch: await loadFailedBatch(detail) };
+    const started = detail?.startedBatchId && await read(`/batches/${encodeURIComponent(detail.startedBatchId)}`);
+    return detail && { ...detail, startedBatch: started?.batch, failedBatch: started?.batch?.failed > 0 && started };
   },
   tools: ({ data, now }) => data && [
     stateBadge(data.task.state), data.failedBatch && badge('bad', 'CHILDREN FAILED'), taskCommands(data.task, now, data.hasCheckpoint),
@@ -35,12 +36,6 @@ export const taskView = {
     return data && [details(data, now), failure(data), data.failedBatch && failedChildren(data.failedBatch, now), values(data), steps(data), attempts(data, now)];
   },
 };
-
-/** Returns the details of the batch that a task has started, if children of that batch have failed. */
-async function loadFailedBatch({ startedBatchId }) {
-  const detail = startedBatchId && await read(`/batches/${encodeURIComponent(startedBatchId)}`);
-  return detail?.batch?.failed > 0 && detail;
-}
 
 /** Renders the failures of a batch. The node searches a part of all failed tasks, so a page can be empty although older children have failed. */
 export function failedChildren({ batch: { id, failed: count, total }, failures, next }, now, after) {
@@ -191,8 +186,8 @@ function attemptCount(task) {
   return task.attempts > task.maxAttempts || task.snoozeReason ? `${task.attempts}` : `${task.attempts} of ${task.maxAttempts}`;
 }
 
-function runAgainCommand({ task: { id, task, state }, user, batchId, scheduleId }) {
-  return ['SUCCEEDED', 'CANCELLED'].includes(state) && !batchId && scheduleId === undefined && command({
+function runAgainCommand({ task: { id, task }, user, allowsRerun }) {
+  return allowsRerun && command({
     verb: 'Run again', action: 'rerun', subject: task, path: '/durable', body: () => ({ id }),
     detail: `Task ${id}, submitted ${user ? `by the user ${user}` : 'without a user'}`,
     effect: 'A copy with the same arguments, key and context is submitted. The copy runs as the original user, and repeats all effects, such as a mail or a payment. A task gets only one copy: for a further run, repeat the copy.',
@@ -200,22 +195,24 @@ function runAgainCommand({ task: { id, task, state }, user, batchId, scheduleId 
   });
 }
 
-function deleteCommand({ task: { id, task, endedAt, haltsKey } }) {
-  return Boolean(endedAt) && !haltsKey && command({
+function deleteCommand({ task: { id, task, endedAt, haltsKey }, batchId, startedBatch }) {
+  const isNeededByBatch = Boolean(batchId || (startedBatch && !startedBatch.endedAt));
+  return Boolean(endedAt) && !haltsKey && !isNeededByBatch && command({
     verb: 'Delete', subject: task, detail: `Task ${id}`, path: '/durable', body: () => ({ id }),
     effect: 'The task is deleted with its arguments, result and errors, and its idempotency key becomes free. The task of a failure handler stays. This cannot be undone.',
   });
 }
 
-function taskCommands({ id, task, state, haltsKey, failedAt, unreadable, dueAt }, now, hasCheckpoint = false) {
+function taskCommands({ id, task, state, haltsKey, failedAt, unreadable, dueAt, expiresAt }, now, hasCheckpoint = false) {
   const allowsRetry = ['FAILED', 'PARKED'].includes(state) || unreadable;
-  const isDueLater = isWaiting({ state, unreadable }) && Date.parse(dueAt) > now;
+  const hasExpired = Boolean(expiresAt) && Date.parse(expiresAt) <= now;
+  const isDueLater = isWaiting({ state, unreadable }) && Date.parse(dueAt) > now && !hasExpired;
   const forTask = (verb, effect, label) => command({ verb, label, subject: task, effect, detail: `Task ${id}`, path: '/durable', body: () => ({ id }) });
   return [
     isDueLater && forTask('Run', 'The task stops waiting for its time and becomes due now. Its attempts, its limit and the order of its key still apply.', 'Run now'),
     allowsRetry && forTask('Retry', 'The task runs again with all its attempts. It keeps its checkpoint and skips its finished steps.'),
     allowsRetry && hasCheckpoint && forTask('Restart', 'The task runs again from its start. It loses its checkpoint and repeats its finished steps.'),
-    (haltsKey || !['SUCCEEDED', 'FAILED', 'CANCELLED'].includes(state)) && forTask('Cancel', haltsKey
+    (haltsKey || ['PENDING', 'RETRY_WAIT', 'RUNNING', 'PARKED'].includes(state)) && forTask('Cancel', haltsKey
       ? 'The failed task does not run again, and the later tasks of its key continue.'
       : 'The task gets no further attempt. A running attempt is asked to stop, but may still succeed.'),
     Boolean(failedAt) && !haltsKey && forTask('Dismiss', 'The status stops reporting this failure. The task stays stored, and does not run again.'),

@@ -265,23 +265,32 @@ record BatchStateMachine(
 
     /** Ends the retention of a batch now. Throws {@link IllegalStateException} with the remedy if the batch must stay. */
     void startDeletion(Batch batch) {
-        String refusal = "Batch " + batch.id + " is not deleted, because ";
+        explainNotDeletable(batch, /* isKnownResolved= */ false).ifPresent(reason -> {
+            throw new IllegalStateException("Batch " + batch.id + " is not deleted, because " + reason);
+        });
+        batch.startSweep(Batch.Sweep.DELETE);
+    }
+
+    /**
+     * Returns the reason why the batch must stay, with the remedy, if there is one.
+     *
+     * @param isKnownResolved skips the search for unresolved failures, which reads all dismissed children
+     */
+    Optional<String> explainNotDeletable(Batch batch, boolean isKnownResolved) {
         if (!batch.state.isFinished() || batch.sweep != null) {
-            throw new IllegalStateException(refusal + "it has not finished. Wait for the batch, or cancel it.");
+            return Optional.of("it has not finished. Wait for the batch, or cancel it.");
         }
-        if (store.hasUnresolvedMembers(batch.id) || store.hasUnresolvedInnerBatches(batch.id)) {
-            throw new IllegalStateException(refusal + "it has unresolved failures. Retry or cancel these tasks first.");
+        if (!isKnownResolved && (store.hasUnresolvedMembers(batch.id) || store.hasUnresolvedInnerBatches(batch.id))) {
+            return Optional.of("it has unresolved failures. Retry or cancel these tasks first.");
         }
         if (batch.isAbandoned()
                 && (isNeeded(batch) || expiry(batch, Duration.ZERO).isAfter(tasks.now()))) {
-            throw new IllegalStateException(refusal
-                    + "its parent may still add children. Delete the parent, and wait until the batch is one day old.");
+            return Optional.of(
+                    "its parent may still add children. Delete the parent, and wait until the batch is one day old.");
         }
-        if (isNeeded(batch)) {
-            throw new IllegalStateException(
-                    refusal + "it is part of batch " + batch.outerId().orElseThrow() + ". Delete that batch first.");
-        }
-        batch.startSweep(Batch.Sweep.DELETE);
+        return isNeeded(batch)
+                ? Optional.of("it is part of batch " + batch.outerId().orElseThrow() + ". Delete that batch first.")
+                : Optional.empty();
     }
 
     /** Returns whether a retry of the parent may continue the batch, or the outer batch may read its result. */

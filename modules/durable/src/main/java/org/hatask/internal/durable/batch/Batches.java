@@ -298,6 +298,11 @@ public final class Batches implements TaskFeature {
         return command(id, stateMachine::startDeletion);
     }
 
+    /** Returns the reason why {@link #delete} would refuse the batch, if there is one. Relies on the last check of a resolved batch. */
+    public Optional<String> explainNotDeletable(String id) {
+        return store.find(id).flatMap(batch -> stateMachine.explainNotDeletable(batch, batch.resolved));
+    }
+
     private Optional<BatchStatus> command(String id, Consumer<Batch> change) {
         return sweeps.change(id, change).map(Batch::status);
     }
