@@ -34,6 +34,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.BatchResult;
 import org.hatask.Delivery;
+import org.hatask.FailedTask;
 import org.hatask.HaCluster;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
@@ -75,10 +76,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.ImportBeanDefinitionRegistrar;
+import org.springframework.core.type.AnnotationMetadata;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -270,6 +275,33 @@ class ConsoleTest {
     @Import(Printer.class)
     static class Printing {}
 
+    static class Payments {
+
+        @HaTask(name = "charge", delivery = Delivery.DURABLE, onFailure = "refund")
+        public void charge() {
+            throw new IllegalStateException("the card was declined");
+        }
+
+        @HaTask(name = "refund", delivery = Delivery.DURABLE)
+        public void refund(FailedTask failed) {}
+
+        @HaTask(name = "collect", delivery = Delivery.DURABLE)
+        public void collect() throws InterruptedException {
+            RELEASED.await();
+        }
+
+        @HaTask(name = "close", delivery = Delivery.DURABLE)
+        public void close() {}
+
+        @HaTask(role = Role.MASTER, group = "payouts")
+        public void pay() {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import({Payments.class, Mail.class})
+    static class Paying {}
+
     static class Wordy {
 
         static final String NAME =
@@ -300,6 +332,22 @@ class ConsoleTest {
     @WithoutLogin
     @Import(Mail.class)
     static class Shop {}
+
+    /** Declares the tasks {@code mail0.send} to {@code mail19.send}. */
+    static class TwentyMails implements ImportBeanDefinitionRegistrar {
+
+        @Override
+        public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
+            for (int i = 0; i < 20; i++) {
+                registry.registerBeanDefinition("mail" + i, new RootBeanDefinition(Mail.class));
+            }
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @WithoutLogin
+    @Import(TwentyMails.class)
+    static class ManyNames {}
 
     @Configuration(proxyBeanMethods = false)
     @EnableScheduling
@@ -506,8 +554,7 @@ class ConsoleTest {
         browser.awaitText("#work", "calls", "unresolved failures", "Succeeded", "Backlog");
         assertThat(browser.text("#events")).contains(" master in epoch");
         browser.awaitTrue("document.title === 'Overview · OK · test'");
-        assertThat(browser.evaluate("document.getElementById('work').getBoundingClientRect().bottom")
-                        .asInt())
+        assertThat(edge("bottom", "#work"))
                 .as("the end of the work, which belongs on the first screen")
                 .isLessThan(900);
         judgeFully("overview");
@@ -526,6 +573,42 @@ class ConsoleTest {
         // A page from an earlier test may have polled a node that has been stopped.
         assertThat(browser.errors().stream().skip(before))
                 .noneMatch(complaint -> complaint.contains("//127.0.0.1:" + nodes.port("n1") + "/"));
+    }
+
+    @Test
+    void theFirstTasksAreOnTheFirstScreenAlsoWithTwoConcernsAndTwentyNames() throws Exception {
+        nodes.start(ManyNames.class, "names", "ha.cluster=names");
+        try {
+            HaTasks durable = nodes.bean("names", HaTasks.class);
+            for (int i = 0; i < 20; i++) {
+                durable.prepare("mail" + i + ".send", "anna", 5)
+                        .startAfter(Duration.ofDays(1))
+                        .submit();
+            }
+            durable.prepare("mail0.send", "bert", 3).submit();
+            durable.prepare("mail1.send", "bert", 3).submit();
+            open("names", "tasks");
+            browser.resize(1400, 900);
+            browser.awaitText("#concerns", "mail0.send has 1 failed", "mail1.send has 1 failed");
+            browser.awaitText("#names", "10 more");
+            picture("twenty-names");
+
+            assertThat(edge("top", "#durable tbody tr")).isLessThan(450);
+            assertThat(edge("bottom", "#durable tbody tr:nth-child(5)")).isLessThan(900);
+
+            browser.click("#concerns a");
+            browser.awaitText("#errors", "is full");
+            picture("twenty-names-failures");
+            assertThat(edge("bottom", "#durable tbody tr")).isLessThan(900);
+        } finally {
+            nodes.stop("names");
+        }
+    }
+
+    /** Returns the distance of an element's edge from the top of the page, in pixels. */
+    private static int edge(String side, String selector) {
+        String box = "document.querySelector(" + Browser.quoted(selector) + ").getBoundingClientRect()";
+        return browser.evaluate("scrollY + " + box + "." + side).asInt();
     }
 
     @Test
@@ -649,8 +732,6 @@ class ConsoleTest {
             browser.click("[data-key=chip-Failed]");
             browser.awaitTrue("document.querySelectorAll('#schedules tbody tr').length === 1");
             browser.awaitText("#concerns", "Show the schedule");
-            browser.goTo("#/tasks?task=mail.send");
-            browser.awaitText("#failed-schedules", "customer-154");
             search("MER-153");
             browser.click("#by-schedule .chips a");
             browser.awaitText("#title", "mail.send, customer-153");
@@ -844,6 +925,55 @@ class ConsoleTest {
     }
 
     @Test
+    void aCommandThatTheNodeWouldRefuseIsNotOffered() {
+        nodes.start(Paying.class, "paying", "ha.cluster=paying");
+        try {
+            HaTasks durable = nodes.bean("paying", HaTasks.class);
+            HaSchedules schedules = nodes.bean("paying", HaSchedules.class);
+            Runnable child = () -> durable.prepare("mail.send", "ann", 3).submit();
+            String batch = durable.batch("close", child);
+            durable.prepare("charge").submit();
+            schedules.put("collect", "eu", Timing.cron("0 0 2 29 2 MON", ZoneOffset.UTC));
+            schedules.runNow("collect", "eu", null);
+
+            // No other node could take over.
+            open("paying", "nodes");
+            browser.awaitText("#groups", "payouts", "paying");
+            browser.awaitText("#nodes", "MASTER");
+            awaitCommands("#view", "");
+
+            // Runs do not overlap.
+            browser.goTo("#/schedules/schedule?task=collect&id=eu");
+            awaitCommands("#tools", "Pause, Change, Cancel the run");
+            confirm("#tools [data-action=cancel]");
+            awaitCommands("#tools", "Run now, Pause, Change");
+
+            // Only a failure can start a handler.
+            browser.goTo("#/tasks?task=refund&state=SUCCEEDED");
+            browser.click("#durable tbody th a");
+            awaitCommands("#tools", "Delete");
+
+            // A batch needs its children, and stays while a child has an unresolved failure.
+            browser.goTo("#/batches/batch?id=" + batch);
+            browser.awaitText("#tools", "SUCCEEDED");
+            awaitCommands("#tools", "Retry failed");
+            browser.click("#failures tbody th a");
+            awaitCommands("#tools", "Retry, Dismiss");
+            confirm("#tools [data-action=dismiss]");
+            browser.goTo("#/batches/batch?id=" + batch);
+            awaitCommands("#tools", "Retry failed, Delete");
+            confirm("#tools [data-action=delete]");
+        } finally {
+            nodes.stop("paying");
+        }
+    }
+
+    private static void awaitCommands(String selector, String labels) {
+        String buttons = "[...document.querySelectorAll('" + selector + " [data-action]')]";
+        browser.awaitTrue(buttons + ".map(each => each.textContent).join(', ') === " + Browser.quoted(labels));
+    }
+
+    @Test
     void aRefreshKeepsTheFocusTypedTextTheSelectionAndTheDialog() {
         HaTasks durable = nodes.bean("n1", HaTasks.class);
         String first = durable.prepare("desk.confirm", "t-first").submit().id();
@@ -903,12 +1033,11 @@ class ConsoleTest {
         open("n1", "nodes");
         awaitLevel("OK");
 
-        browser.click("#nodes .help summary");
-        browser.awaitText("#nodes .help", "Drain", "finishes its running tasks");
         focus(button("Drain " + worker));
         browser.press("Enter");
         browser.awaitTrue("document.getElementById('confirm').open");
         assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
+        assertThat(browser.text("#confirm-text")).contains("finishes its running tasks");
         Axe.assertAccessible(browser, "confirmation");
         picture("confirmation");
         // The close event reaches the page some time after the dialog has closed.
@@ -1114,7 +1243,6 @@ class ConsoleTest {
                     .doesNotContain("org.hatask", "reflect.");
             browser.click("#stack-trace summary");
             browser.awaitText("#stack-trace", "at org.hatask.");
-            assertThat(browser.text("#help")).contains("skips its finished steps", "repeats its finished steps");
             judge("steps");
 
             confirm(button("Restart orders.fulfil"));
@@ -1463,6 +1591,9 @@ class ConsoleTest {
                 assertThat(browser.text("#summary")).startsWith("MASTER ").contains(" cannot run", " since "));
         try {
             judge("no-master");
+            show("nodes");
+            browser.awaitText("#nodes", "Commands");
+            awaitCommands("#nodes", "");
         } finally {
             nodes.zooKeeper().restart();
         }

@@ -43,8 +43,8 @@ function nameOf({ task, id }) {
 }
 
 /** Renders a link to each schedule. */
-export function scheduleChips(label, schedules) {
-  return chips(label, schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })));
+export function scheduleChips(schedules) {
+  return chips('Schedules', schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })));
 }
 
 function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q, after }, now) {
@@ -184,7 +184,8 @@ function retryCommand({ schedule, failedTaskId: id }) {
 function mainCommands(schedule, isNamePaused) {
   const scope = isNamePaused ? ` This applies to all schedules and durable tasks of the name ${schedule.task}.` : '';
   return [
-    scheduleCommand(schedule, {
+    // Runs do not overlap.
+    schedule.state !== 'RUNNING' && scheduleCommand(schedule, {
       verb: 'Run', label: 'Run now', effect: 'The task runs now, in addition to its scheduled times. To repeat a failed run, use Retry on the page of the schedule instead.',
       input: 'For a past time, such as 2026-03-01T02:00:00Z (optional)', body: scheduledTime => ({ scheduledTime }),
     }),
