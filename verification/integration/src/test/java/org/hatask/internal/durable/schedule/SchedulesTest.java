@@ -554,6 +554,28 @@ class SchedulesTest {
         assertThat(put(node(renamed), renamed, "anna", daily, "[]").nextTime()).isEqualTo(at("02T00:00"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"often, 0", "each, 0", "skipping, 2"})
+    void aFirstTimeBeforeItsPutIsMissedOnlyUnderSkip(String name, int skipped) {
+        Schedules node = node();
+        for (String day : List.of("01", "02")) {
+            database.now = at(day + "T12:00");
+            Instant start = at(day + "T00:00");
+            Timing monthly = Timing.every(Period.ofMonths(1), start.atZone(ZoneOffset.UTC));
+            put(node, Tasks.of(Often.class, name), "anna", monthly, "[]");
+
+            UnaryOperator<TaskRecord> skip = begin(name);
+            assertThat(claimed.scheduledTime()).contains(start);
+            change(skip != null ? skip : found -> Transitions.markSucceeded(found, database.now, "null"));
+            scheduler().poll(List.of());
+        }
+
+        assertThat(missed).hasSize(skipped);
+        assertThat(only(name).history().totals())
+                .extracting(HaSchedule.Totals::runs, HaSchedule.Totals::missed)
+                .containsExactly(2L - skipped, (long) skipped);
+    }
+
     @Test
     void anExtraRunBeforeARemovalDoesNotReplaceTheFirstTime() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
