@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param recent the latest runs that have started, newest first
  * @param failedRunId the failed run that the schedule reports, or null
- * @param busyUntil until when the last run has kept the next run from starting; null before the first run
+ * @param busyUntil until when the next run could not start, because of the last run or a put after the first time; or null
  * @param lastRunFor the latest scheduled time that has had its planned run, also before a removal; {@link Instant#EPOCH} if none has
  */
 public record RunHistory(
@@ -79,6 +79,10 @@ public record RunHistory(
 
     RunHistory withFailedRun(@Nullable String runId) {
         return new RunHistory(totals, recent, runId, busyUntil, lastRunFor);
+    }
+
+    RunHistory withBusyUntil(Instant time) {
+        return new RunHistory(totals, recent, failedRunId, time, lastRunFor);
     }
 
     RunHistory withLastRunFor(Instant time) {

@@ -146,13 +146,19 @@ public record Schedule(
     /** Applies the settings of the application. An operator's override stays in effect, with the new start and end. */
     Schedule withSettings(List<Timing> timings, Misfire newMisfire, RunTemplate newTemplate, Instant now) {
         List<Timing> override = declaredTimings == null ? null : timetable.timings();
-        return withTimings(timings, override, now).edit(draft -> {
-            if (!draft.timetable.equals(timetable) && override == null) {
-                draft.timetable = draft.timetable.withFirstTime(now, history.lastRunFor());
-            }
+        Schedule changed = withTimings(timings, override, now).edit(draft -> {
             draft.misfire = newMisfire;
             draft.template = newTemplate;
         });
+        return override == null && !changed.timetable.equals(timetable) ? changed.withFirstTime(now) : changed;
+    }
+
+    /** Makes a first time due that has just passed. Its delay counts from now, except under SKIP, which asks for no late run. */
+    Schedule withFirstTime(Instant now) {
+        Timetable due = timetable.withFirstTime(now, history.lastRunFor());
+        boolean countsFromNow = due.next().isBefore(timetable.next()) && misfire != Misfire.SKIP;
+        Schedule changed = edit(draft -> draft.timetable = due);
+        return countsFromNow ? changed.edit(draft -> draft.history = history.withBusyUntil(now)) : changed;
     }
 
     /** Applies an operator's override, or with null removes it. */
@@ -272,7 +278,9 @@ public record Schedule(
     private int countMissedTimes(TaskRecord task) {
         Instant start = RunHistory.startOf(task);
         int covered = misfire == Misfire.RUN_ALL ? 1 : timetable.countPassedTimes(start);
-        boolean countsAsRun = task.attempt() > 0 ? !isLate(task, timetable.next(), start) : RunHistory.hasFailed(task);
+        Instant next = timetable.next();
+        Instant due = next.equals(timetable.firstTime()) ? StoredTimes.later(next, history.busyUntil()) : next;
+        boolean countsAsRun = task.attempt() > 0 ? !isLate(task, due, start) : RunHistory.hasFailed(task);
         return countsAsRun ? Math.max(0, covered - 1) : covered;
     }
 

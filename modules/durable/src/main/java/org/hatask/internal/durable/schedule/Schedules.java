@@ -121,8 +121,9 @@ public final class Schedules {
                 new Schedule.Identity(task.mostCommonName(node.cluster().view().members()), id);
         RunTemplate template = RunTemplate.of(registry, task, call.arguments(), call.taskKey());
         tasks.requireStorable(template.toTask("", identity, now, now, ""));
-        Timetable times = Timetable.create(List.of(timing), now, null).withFirstTime(now, Instant.EPOCH);
+        Timetable times = Timetable.create(List.of(timing), now, null);
         Schedule schedule = Schedule.create(identity, now, times, task.misfire(), template);
+        schedule = schedule.withFirstTime(now);
         // The schedule may have been removed under another name of the task.
         for (Schedule.Identity other : identities(task.name(), id).toList()) {
             Schedule row = other.equals(identity) ? null : store.find(other).orElse(null);

@@ -264,7 +264,7 @@ public record Timetable(
     }
 
     /** Returns the first scheduled time at or after the start; {@link StoredTimes#NEVER} without a start. */
-    private Instant firstTime() {
+    Instant firstTime() {
         Instant start = timings.size() == 1 ? timings.get(0).start() : null;
         return start == null ? StoredTimes.NEVER : nextTime(timings, start, start.minusMillis(1), start);
     }
