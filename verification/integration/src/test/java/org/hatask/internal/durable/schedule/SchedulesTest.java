@@ -852,6 +852,26 @@ class SchedulesTest {
         assertThat(store.waiting()).isEmpty();
     }
 
+    @Test
+    void aRunThatIsClaimedDuringAPutDoesNotStartWithTheOldArguments() {
+        TaskDefinition task = Tasks.of(Mails.class, "first");
+        Schedule.Identity anna = new Schedule.Identity("a", "anna");
+        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Schedules node = node();
+        put(node, task, "anna", often, "[1]");
+        database.now = at("01T12:05");
+        claimed = database.start(current("a"), NodeLoss.RERUN);
+        put(node, task, "anna", often, "[2]");
+
+        RunStart start = scheduler().checkStart(anna, claimed);
+        assertThat(start.replacementTransition()).isNotNull();
+        change(start.replacementTransition());
+        scheduler().poll(List.of(anna));
+
+        assertThat(current("a").arguments()).isEqualTo("[2]");
+        assertThat(current("a").scheduledTime()).contains(at("01T12:05"));
+    }
+
     private static Timing dailyUntil(String end) {
         return Timing.every(Period.ofDays(1), at("02T02:00").atZone(ZoneId.of("Europe/Berlin")))
                 .until(at(end));
