@@ -206,10 +206,14 @@ public record Schedule(
     /** Returns whether the current run waits although the schedule has changed, so that the run must be cancelled without being counted. */
     boolean isOutdated(TaskRecord task) {
         boolean lacksNode = !task.task().equals(identity.task()) && !declarations.isKnownToAll(task.task());
-        boolean isSuperseded = !isForNextTime(task)
-                || (task.attempt() == 0 && (paused || !task.arguments().equals(template.arguments())));
+        boolean isSuperseded = !isForNextTime(task) || (task.attempt() == 0 && forbidsStartOf(task));
         boolean hasStopped = identity.isDeclared() ? !isActive() : isEndedByRemoval(task);
         return task.isWaiting() && (hasStopped || lacksNode || (hasRun(RunKind.PLANNED) && isSuperseded));
+    }
+
+    /** Returns whether a pause or new arguments deny a planned run its first attempt. */
+    boolean forbidsStartOf(TaskRecord task) {
+        return paused || !task.arguments().equals(template.arguments());
     }
 
     /**

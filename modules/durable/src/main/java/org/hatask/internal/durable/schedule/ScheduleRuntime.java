@@ -143,7 +143,11 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
         if (run == null) {
             return Optional.empty();
         }
-        RunStart start = scheduler.checkStart(new Schedule.Identity(task.task(), run.scheduleId()), task);
+        Schedule.Identity identity = new Schedule.Identity(task.task(), run.scheduleId());
+        RunStart start = scheduler.checkStart(identity, task);
+        if (start.replacementTransition() != null) {
+            finished.add(identity); // A poll reads the arguments only for these schedules.
+        }
         claimed.setSchedulePeriod(start.period());
         return Optional.ofNullable(start.replacementTransition());
     }

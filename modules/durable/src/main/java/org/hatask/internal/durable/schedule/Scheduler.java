@@ -73,7 +73,7 @@ final class Scheduler {
      * Submits a page of due runs. Also checks a page of unfinished runs, because a node may die between the end of a run and the change of
      * its schedule.
      *
-     * @param finished the schedules whose runs this node has finished since the last poll
+     * @param finished the schedules whose runs this node has finished or refused to start since the last poll
      * @return the time until the next poll
      */
     Duration poll(Collection<Schedule.Identity> finished) {
@@ -356,11 +356,12 @@ final class Scheduler {
     private @Nullable UnaryOperator<TaskRecord> replacementTransition(Schedule schedule, TaskRecord run) {
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
-        if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))) {
+        boolean startsNextTime = schedule.isForNextTime(run) && run.attempt() == 1;
+        if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))
+                || (startsNextTime && schedule.forbidsStartOf(run))) {
             return record -> Transitions.release(record, now.plus(POLL_INTERVAL));
         }
-        boolean skips = schedule.isEndedByRemoval(run)
-                || (schedule.isForNextTime(run) && run.attempt() == 1 && checkMissed(schedule, run, now));
+        boolean skips = schedule.isEndedByRemoval(run) || (startsNextTime && checkMissed(schedule, run, now));
         return skips ? record -> Transitions.skipRun(record, now) : null;
     }
 
