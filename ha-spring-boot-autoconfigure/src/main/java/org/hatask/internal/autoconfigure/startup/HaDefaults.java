@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.proxy.TestSupport;
 import org.springframework.aot.AotDetector;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;

@@ -2,7 +2,7 @@ package org.hatask.internal.autoconfigure.store;
 
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.config.ConfigurationException;
-import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.cloud.CloudPlatform;
 import org.springframework.core.env.Environment;

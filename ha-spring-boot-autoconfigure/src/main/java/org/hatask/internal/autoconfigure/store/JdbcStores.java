@@ -7,7 +7,6 @@ import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.TaskStoreProperties;
 import org.hatask.internal.config.ConfigurationException;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.intercept.TestSupport;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationSettings;
 import org.hatask.internal.jdbc.coordination.JdbcCoordinationStore;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
@@ -15,6 +14,7 @@ import org.hatask.internal.jdbc.tasks.JdbcTaskStore;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.node.EmbeddedServer;
 import org.hatask.internal.node.NodeIdentity;
+import org.hatask.internal.proxy.TestSupport;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 

@@ -14,6 +14,7 @@ import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.proxy.ProxyingPostProcessor;
 import org.hatask.internal.proxy.TaskProxies;
+import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopConfigException;

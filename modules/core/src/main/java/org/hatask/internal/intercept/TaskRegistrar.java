@@ -17,6 +17,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.definition.TaskWarnings;
 import org.hatask.internal.proxy.TaskProxies;
+import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

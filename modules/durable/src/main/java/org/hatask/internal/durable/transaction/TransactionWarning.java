@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.intercept.CallerCheck;
-import org.hatask.internal.intercept.TestSupport;
+import org.hatask.internal.proxy.TestSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.core.annotation.MergedAnnotation;

@@ -1,9 +1,8 @@
-package org.hatask.internal.intercept;
+package org.hatask.internal.proxy;
 
 import java.lang.reflect.Method;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.hatask.internal.proxy.ProxyingPostProcessor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
@@ -51,17 +50,17 @@ public final class TestSupport {
     }
 
     /** Returns whether the bean, or the target behind its proxy, is a mock or spy of Mockito. */
-    static boolean isMock(Object bean) {
+    public static boolean isMock(Object bean) {
         return hasMockingDetail(bean, "isMock");
     }
 
     /** Returns whether the bean, or the target behind its proxy, is a spy of Mockito. */
-    static boolean isSpy(Object bean) {
+    public static boolean isSpy(Object bean) {
         return hasMockingDetail(bean, "isSpy");
     }
 
     /** Supplies the spy behind the bean during the last call of {@code doReturn(…).when(bean).task()}, and otherwise null. */
-    static Supplier<@Nullable Object> spyBeingStubbed(Object bean) {
+    public static Supplier<@Nullable Object> spyBeingStubbed(Object bean) {
         if (!isSpy(bean)) {
             return () -> null;
         }
