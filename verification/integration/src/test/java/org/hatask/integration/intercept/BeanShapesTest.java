@@ -407,6 +407,20 @@ class BeanShapesTest {
                 .run(context -> assertThat(context).getFailure().hasMessageContaining("jobs on every node"));
     }
 
+    @Import(Poller.class)
+    record OrderedRealm(Poller poller) implements BeanPostProcessor, Ordered {
+        @Override
+        public int getOrder() {
+            return LOWEST_PRECEDENCE;
+        }
+    }
+
+    @Test
+    void aMasterOnlyListenerThatAnOrderedPostProcessorNeedsIsRefused() {
+        runner.withUserConfiguration(OrderedRealm.class)
+                .run(context -> assertThat(context).getFailure().hasMessageContaining("would run on every node"));
+    }
+
     record Owner(Api desk) {}
 
     @Test
