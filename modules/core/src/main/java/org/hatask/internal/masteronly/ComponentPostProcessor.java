@@ -13,6 +13,7 @@ import org.hatask.HaTask;
 import org.hatask.MasterOnly;
 import org.hatask.internal.cluster.DefaultReturnValue;
 import org.hatask.internal.proxy.ProxyingPostProcessor;
+import org.hatask.internal.proxy.TestSupport;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;
@@ -69,6 +70,15 @@ public final class ComponentPostProcessor extends ProxyingPostProcessor implemen
     /** Refuses each other marked bean from now on, because nothing would start or stop that bean. */
     void onScanned(List<ComponentDefinition> components) {
         scanned = components.stream().map(ComponentDefinition::name).toList();
+    }
+
+    /** Refuses a marked bean that needs the advice of this processor, but was created before the processor was registered. */
+    void requireGuard(String name) {
+        Object bean = created.containsKey(name) ? null : beans.getSingleton(name);
+        if (bean != null && AopUtils.canApply(new GuardedMethods(), bean.getClass()) && !TestSupport.isMock(bean)) {
+            String why = "was created before HA Task could proxy it, so its listeners would run on every node";
+            throw MasterOnlyValidator.invalid(name, bean.getClass(), why, "Inject it into post-processors with @Lazy.");
+        }
     }
 
     DeferredSchedules schedules() {

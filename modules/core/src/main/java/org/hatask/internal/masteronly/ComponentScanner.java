@@ -50,6 +50,7 @@ public record ComponentScanner(
                     new MasterOnlyValidator(beans)
                             .check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
                 }
+                processor.requireGuard(name);
                 found.add(define(
                         ComponentPostProcessor.publicName(name),
                         annotation,
