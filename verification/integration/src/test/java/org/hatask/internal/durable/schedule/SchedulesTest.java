@@ -554,6 +554,28 @@ class SchedulesTest {
         assertThat(put(node(renamed), renamed, "anna", daily, "[]").nextTime()).isEqualTo(at("02T00:00"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"often, 0", "each, 0", "skipping, 2"})
+    void aFirstTimeBeforeItsPutIsMissedOnlyUnderSkip(String name, int skipped) {
+        Schedules node = node();
+        for (String day : List.of("01", "02")) {
+            database.now = at(day + "T12:00");
+            Instant start = at(day + "T00:00");
+            Timing monthly = Timing.every(Period.ofMonths(1), start.atZone(ZoneOffset.UTC));
+            put(node, Tasks.of(Often.class, name), "anna", monthly, "[]");
+
+            UnaryOperator<TaskRecord> skip = begin(name);
+            assertThat(claimed.scheduledTime()).contains(start);
+            change(skip != null ? skip : found -> Transitions.markSucceeded(found, database.now, "null"));
+            scheduler().poll(List.of());
+        }
+
+        assertThat(missed).hasSize(skipped);
+        assertThat(only(name).history().totals())
+                .extracting(HaSchedule.Totals::runs, HaSchedule.Totals::missed)
+                .containsExactly(2L - skipped, (long) skipped);
+    }
+
     @Test
     void anExtraRunBeforeARemovalDoesNotReplaceTheFirstTime() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
@@ -828,6 +850,26 @@ class SchedulesTest {
         assertThat(node.remove("nightly", "anna")).isFalse();
         assertThat(node.find("nightly", "anna")).isEmpty();
         assertThat(store.waiting()).isEmpty();
+    }
+
+    @Test
+    void aRunThatIsClaimedDuringAPutDoesNotStartWithTheOldArguments() {
+        TaskDefinition task = Tasks.of(Mails.class, "first");
+        Schedule.Identity anna = new Schedule.Identity("a", "anna");
+        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Schedules node = node();
+        put(node, task, "anna", often, "[1]");
+        database.now = at("01T12:05");
+        claimed = database.start(current("a"), NodeLoss.RERUN);
+        put(node, task, "anna", often, "[2]");
+
+        RunStart start = scheduler().checkStart(anna, claimed);
+        assertThat(start.replacementTransition()).isNotNull();
+        change(start.replacementTransition());
+        scheduler().poll(List.of(anna));
+
+        assertThat(current("a").arguments()).isEqualTo("[2]");
+        assertThat(current("a").scheduledTime()).contains(at("01T12:05"));
     }
 
     private static Timing dailyUntil(String end) {
