@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.TaskReads;
+import org.hatask.internal.durable.admin.ErrorGroup;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param unreadable whether the task waits for a node that can read its values
  * @param waitsForSlot whether the task is due, and the slots for its name are full
  * @param snoozeReason why the task waits, if its method has asked for the wait
+ * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
 @JsonInclude(JsonInclude.Include.NON_NULL)
 public record DurableTaskInfo(
@@ -44,7 +46,8 @@ public record DurableTaskInfo(
         int maxAttempts,
         @Nullable String progress,
         @Nullable String snoozeReason,
-        @Nullable String error) {
+        @Nullable String error,
+        @Nullable String errorGroup) {
 
     static DurableTaskInfo of(TaskRecord task, TaskReads reads) {
         return of(task, reads, null);
@@ -81,6 +84,7 @@ public record DurableTaskInfo(
                 task.maxAttempts(),
                 task.progress(),
                 task.snoozeReason(),
-                task.failure() == null ? null : task.failure().message());
+                task.failure() == null ? null : task.failure().message(),
+                task.failure() == null ? null : ErrorGroup.of(task.failure()).id());
     }
 }
