@@ -235,11 +235,11 @@ public @interface HaTask {
 
     /**
      * Sets the priority of a durable task or a scheduled run, from -1000 to 1000. Among the tasks that are due, a higher priority starts
-     * first. A running task is never stopped for another. So that low priorities do not starve, every fifth claim of a node first takes
-     * the tasks that have been due for more than a minute. {@code TaskSubmission.priority} sets the priority of a single task.
+     * first. A running task is never stopped for another. In every fifth claim of a node, a task that has been due for more than a minute
+     * counts as the highest priority. {@code TaskSubmission.priority} sets the priority of a single task.
      *
-     * <p>Each task name keeps its share of a node's slots, so a backlog of one name does not stop another name, unless both share a limit.
-     * A priority never changes the order within an {@linkplain Limit#ordered() ordered} key.
+     * <p>A priority does not raise the share of a node's slots that a task name gets, and bounds no wait on overloaded nodes. It never
+     * changes the order within an {@linkplain Limit#ordered() ordered} key.
      *
      * <pre>
      * &#64;HaTask(delivery = Delivery.DURABLE, priority = 10)

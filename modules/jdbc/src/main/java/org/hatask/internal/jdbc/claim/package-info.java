@@ -53,10 +53,11 @@
  *       none of these locks if all its queues have keys, and no limit counts the keys together.
  *   <li>It counts the running tasks, and reads the last starts from the {@code RateTable}. If there is only one queue, and that queue has
  *       no keys, a plain claim takes as many tasks as the limits allow.
- *   <li>Otherwise {@code ControlledClaim} applies the signals to the lanes. It then serves the due lanes by priority and turn, one task at
- *       a time, and moves each served lane behind the others. A lane with an overdue task takes turns with the highest priority.
- *   <li>It finds signals and due lanes without a lock, and locks their keys before it uses them. It skips busy keys, so several nodes
- *       claim tasks of one name at the same time.
+ *   <li>Otherwise {@code ControlledClaim} applies some signals to the lanes. It then serves the due lanes by priority and turn, one task at
+ *       a time, and moves each served lane behind the others. A lane with an overdue task takes turns with the highest priority. Chance
+ *       decides between equal turns of different queues.
+ *   <li>It finds signals and due lanes without a lock, and locks their keys before it uses them. It skips busy keys whatever their
+ *       priority, so several nodes claim tasks of one name at the same time.
  *   <li>A lane whose next task may not start yet sleeps, so that the tasks behind it cost nothing.
  * </ol>
  *
