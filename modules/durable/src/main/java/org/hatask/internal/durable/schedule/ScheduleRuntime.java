@@ -17,6 +17,7 @@ import org.hatask.internal.durable.watch.WatchedSchedules;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.Job;
+import org.hatask.internal.durable.worker.JobThread;
 import org.hatask.internal.durable.worker.TaskFeature;
 
 /** Connects the stored schedules to the engine, and runs their periodic work on one thread. Thread-safe. */

@@ -43,6 +43,7 @@ final class ControlledClaim {
     /** By which factor each pass reads more than the request needs at best. */
     private static final int[] GROWTH = {1, 4, 32, 128};
 
+    /** The most lanes that a pass loads beyond the request, and the most signals in a page. */
     private static final int MAX_LANES = 128;
 
     /** With fewer signals in a page, the usual arrivals between two claims would look like a backlog. */

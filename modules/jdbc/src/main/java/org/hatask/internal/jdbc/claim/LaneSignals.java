@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.flow.Lane;
 import org.hatask.internal.durable.flow.TaskQueue;
@@ -199,7 +200,7 @@ public final class LaneSignals {
         return newest.values().stream().anyMatch(page -> page.size() == pageSize);
     }
 
-    /** Skips to the next key after each page, so that the signals of one key cannot hide the others. */
+    /** Skips to the next key after each page, so that the signals of one key cannot hide the others. Starts again after the last key. */
     private List<Row> nextKeys(SqlSession session, TaskQueue queue, int pageSize) throws SQLException {
         Map<String, Object> parameters = LaneTable.parameters(Lane.Id.withoutKey(queue));
         parameters.put("after", cursors.getOrDefault(queue, ""));
@@ -207,8 +208,8 @@ public final class LaneSignals {
         List<Row> rows = session.query(NEXT_KEYS.in(session), parameters, Row::read);
         if (rows.size() == pageSize) {
             cursors.put(queue, rows.get(pageSize - 1).signal().lane().key());
-        } else {
-            cursors.remove(queue);
+        } else if (cursors.remove(queue) != null) {
+            return Stream.concat(rows.stream(), nextKeys(session, queue, pageSize).stream()).toList();
         }
         return rows;
     }

@@ -147,7 +147,7 @@ final class LaneTasks {
 
     /**
      * Returns the <em>head</em> of each lane's key, and the task that follows the head. The head has the lowest position among the tasks
-     * that share the order and are open, PARKED, quarantined, or FAILED and unresolved. Further elements of a list mean nothing.
+     * that share the order and are open, PARKED, quarantined, or FAILED and unresolved.
      */
     Map<Lane.Id, List<Candidate>> firstInOrder(List<Lane.Id> lanes, LimitUsage usage) throws SQLException {
         record Search(Lane.Id lane, String task) {}
@@ -162,7 +162,7 @@ final class LaneTasks {
         Map<Lane.Id, List<Candidate>> first = new HashMap<>();
         found.forEach((search, tasks) ->
                 first.computeIfAbsent(search.lane, lane -> new ArrayList<>()).addAll(tasks));
-        first.values().forEach(tasks -> tasks.sort(Comparator.comparingLong(Candidate::position)));
+        first.replaceAll((lane, tasks) -> tasks.stream().sorted(Comparator.comparingLong(Candidate::position)).limit(2).toList());
         return first;
     }
 

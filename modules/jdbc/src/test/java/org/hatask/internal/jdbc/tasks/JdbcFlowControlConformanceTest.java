@@ -520,7 +520,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         submitBurst("mail", 40, Duration.ZERO);
         store.runMaintenance();
 
-        int passes = passesOfAClaim(new TaskLimit("account", Set.of("mail"), 1, null, true, false), 1);
+        int passes = passesOfAClaim(new TaskLimit("account", Set.of("mail"), 1, null, true, false));
 
         assertThat(passes).as("before and after the rows are created").isEqualTo(2);
     }
@@ -843,8 +843,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(runNext()).containsExactly(waiting);
     }
 
-    /** Claims at most one task of the name {@code mail}, and returns how often the claim has read the due lanes. */
-    private int passesOfAClaim(TaskLimit limit, int expectedTasks) {
+    /** Claims one task of the name {@code mail}, and returns how often the claim has read the due lanes. */
+    private int passesOfAClaim(TaskLimit limit) {
         RecordingDataSource observed = new RecordingDataSource(pool.getDataSource());
         AtomicInteger passes = new AtomicInteger();
         observed.beforeStatement = () -> {
@@ -854,7 +854,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         };
         try (JdbcTaskStore other = new JdbcTaskStore(observed, settings())) {
             ClaimRequest one = request(limit).narrowedTo(Set.of("mail"), 1);
-            assertThat(other.claim(one)).hasSize(expectedTasks);
+            assertThat(other.claim(one)).hasSize(1);
         }
         return passes.get();
     }

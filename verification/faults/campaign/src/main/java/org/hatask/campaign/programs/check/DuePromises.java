@@ -18,7 +18,7 @@ import org.hatask.campaign.programs.scenario.Operation;
 /** Checks the two ways to start a task sooner: a priority and {@code runNow}. */
 record DuePromises(History history, List<Violation> violations) {
 
-    /** After a minute, a task takes turns with higher priorities, so that it does not starve. */
+    /** After a minute, a task takes turns with higher priorities. */
     private static final long BEFORE_OVERDUE = SECONDS.toNanos(55);
 
     /** A node that releases a claim delays the task by a poll, and a listing can take some seconds. */
@@ -61,7 +61,7 @@ record DuePromises(History history, List<Violation> violations) {
                                         .stream())));
     }
 
-    /** A task whose claim was released or lost has left its place. */
+    /** Another task may go first while a claim is released or lost. */
     private Optional<Attempt> onlyClaim(Submission submission, Recording.Pause pause) {
         Interval byPriority =
                 new Interval(pause.certainly().to(), pause.possibly().from() + BEFORE_OVERDUE);
