@@ -19,8 +19,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 public final class DurableBenchmark {
 
     private static final List<Product> MAIN_PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);
-    private static final List<String> MYSQL_SCENARIOS =
-            Stream.concat(Stream.of("cold", "throughput", "latency", "idle", "kill", "scaling"), ZonesBenchmark.SCENARIOS.stream().filter(scenario -> !scenario.equals("schedules"))).toList();
+    private static final List<String> MYSQL_SCENARIOS = Stream.concat(
+                    Stream.of("cold", "throughput", "latency", "idle", "kill", "scaling"),
+                    ZonesBenchmark.SCENARIOS.stream().filter(scenario -> !scenario.equals("schedules")))
+            .toList();
 
     /**
      * @param threads the executing threads of each worker

@@ -106,7 +106,9 @@ final class ZoneCluster implements AutoCloseable {
     AutoCloseable submitOneByOne(ZoneTask task, int perSecond, int keys, int millis) {
         HaTasks tasks = bean(HaTasks.class);
         ScheduledExecutorService threads = Executors.newScheduledThreadPool(SUBMITTERS);
-        Runnable submit = () -> tasks.prepare(task.name(), "key-" + ThreadLocalRandom.current().nextInt(keys), millis).submit();
+        Runnable submit = () -> tasks.prepare(
+                        task.name(), "key-" + ThreadLocalRandom.current().nextInt(keys), millis)
+                .submit();
         long gap = TimeUnit.SECONDS.toNanos(1) / perSecond;
         List<Future<?>> submitters = new ArrayList<>();
         for (int i = 0; i < SUBMITTERS; i++) {

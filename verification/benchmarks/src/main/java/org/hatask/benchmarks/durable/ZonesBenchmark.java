@@ -26,7 +26,8 @@ import org.hatask.internal.durable.TaskManager;
  */
 final class ZonesBenchmark {
 
-    static final List<String> SCENARIOS = List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names");
+    static final List<String> SCENARIOS =
+            List.of("schedules", "many-rates", "steps", "keys", "arrivals", "two-names", "import", "busy-names");
 
     /** The slots of a node with a default connection pool. */
     private static final int DEFAULT_SLOTS = 4;
@@ -260,7 +261,8 @@ final class ZonesBenchmark {
         for (ZoneTask kind : kinds) {
             Backlog load = Backlog.of("4 nodes", kind, 50, 4 * slots);
             try (AutoCloseable delay = cluster.delayRoundTrips();
-                    AutoCloseable arrivals = cluster.submitOneByOne(kind, (int) load.maxPerSecond(), keys, load.millis())) {
+                    AutoCloseable arrivals =
+                            cluster.submitOneByOne(kind, (int) load.maxPerSecond(), keys, load.millis())) {
                 measureRounds(cluster, table, kind.bean(), load);
             }
             cluster.bean(TaskManager.class).commands().pause(kind.name());

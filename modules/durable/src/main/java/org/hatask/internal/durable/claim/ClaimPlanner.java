@@ -115,9 +115,11 @@ final class ClaimPlanner {
 
     private int prefetch(Demand demand, Map<String, List<Demand>> byLimit) {
         if (!demand.mayWait() || !demand.limits().stream().allMatch(TaskLimit::isOnlyAnOrder)) {
-            return 0; // A task that waits for a slot may hold its ordered key, but must not use up a concurrency or a rate.
+            return 0; // A task that waits for a slot may hold its ordered key, but must not use up a concurrency or a
+            // rate.
         } else if (demand.fillsSharedSlots() && prefetchedLast.contains(demand.name())) {
-            return 0; // Prefetched tasks take each free slot at once. The last slot must become free, so that all names can compete.
+            return 0; // Prefetched tasks take each free slot at once. The last slot must become free, so that all names
+            // can compete.
         } else if (demand.freeSlots() <= 0) {
             return demand.prefetch();
         }

@@ -56,8 +56,10 @@ class ClaimPlannerTest {
         assertThat(claim("quick 0 10 full; urgent 0 0 full", 10).atMost()).isEqualTo(10);
 
         assertThat(describe("quick -1 10; urgent 0 0", Selection.ALL, CEILING)).isEqualTo("[quick] 9+");
-        assertThat(describe("quick -1 10 full; urgent 0 0 full", Selection.ALL, CEILING)).isEqualTo("none");
-        assertThat(describe("quick 1 10 full; urgent 1 0 full", Selection.LARGEST, CEILING)).isEqualTo("none");
+        assertThat(describe("quick -1 10 full; urgent 0 0 full", Selection.ALL, CEILING))
+                .isEqualTo("none");
+        assertThat(describe("quick 1 10 full; urgent 1 0 full", Selection.LARGEST, CEILING))
+                .isEqualTo("none");
         assertThat(claim("quick 1 10 full; urgent 1 0 full", 1).names()).containsOnly("quick", "urgent");
 
         assertThat(claim("quick 0 10 full; urgent 0 0 full", 10).atMost()).isEqualTo(10);

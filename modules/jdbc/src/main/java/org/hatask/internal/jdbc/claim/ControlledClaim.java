@@ -113,7 +113,8 @@ final class ControlledClaim {
         for (int pass = 0; pass < GROWTH.length && mayFindMore && stillWanted() > 0; pass++) {
             List<TaskQueue> keyed = openQueuesWithKeys();
             int pageSize = Math.min(MAX_LANES, Math.max(MIN_SIGNALS, stillWanted()) * GROWTH[pass]);
-            boolean hasMoreSignals = !keyed.isEmpty() && signals.applyReady(laneTable, transaction.names(), keyed, pageSize);
+            boolean hasMoreSignals =
+                    !keyed.isEmpty() && signals.applyReady(laneTable, transaction.names(), keyed, pageSize);
             mayFindMore = new Pass(GROWTH[pass]).run() || hasMoreSignals;
         }
         RateTable.save(laneTable.session(), usage);

@@ -209,7 +209,8 @@ public final class LaneSignals {
         if (rows.size() == pageSize) {
             cursors.put(queue, rows.get(pageSize - 1).signal().lane().key());
         } else if (cursors.remove(queue) != null) {
-            return Stream.concat(rows.stream(), nextKeys(session, queue, pageSize).stream()).toList();
+            return Stream.concat(rows.stream(), nextKeys(session, queue, pageSize).stream())
+                    .toList();
         }
         return rows;
     }

@@ -162,7 +162,10 @@ final class LaneTasks {
         Map<Lane.Id, List<Candidate>> first = new HashMap<>();
         found.forEach((search, tasks) ->
                 first.computeIfAbsent(search.lane, lane -> new ArrayList<>()).addAll(tasks));
-        first.replaceAll((lane, tasks) -> tasks.stream().sorted(Comparator.comparingLong(Candidate::position)).limit(2).toList());
+        first.replaceAll((lane, tasks) -> tasks.stream()
+                .sorted(Comparator.comparingLong(Candidate::position))
+                .limit(2)
+                .toList());
         return first;
     }
 

@@ -314,7 +314,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     @ParameterizedTest
     @ValueSource(ints = {0, -1})
     void overdueNamesThatShareTheRateOfAKeyBothGetStarts(int priority) {
-        TaskLimit shared = new TaskLimit("shop", Set.of("mail", "bill"), 0, new Rate(1, Duration.ofSeconds(5)), true, false);
+        TaskLimit shared =
+                new TaskLimit("shop", Set.of("mail", "bill"), 0, new Rate(1, Duration.ofSeconds(5)), true, false);
         for (int i = 0; i < 40; i++) {
             submit("mail", "a");
             submit("bill", "a", priority);
@@ -334,7 +335,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
     @Test
     void aLaneBehindABacklogOfItsKeySleepsUntilItsTaskIsNext() {
         TaskLimit shared = new TaskLimit("account", Set.of("mail", "bill"), 0, null, false, true);
-        List<String> backlog = Stream.generate(() -> submit("mail", "a")).limit(3).toList();
+        List<String> backlog =
+                Stream.generate(() -> submit("mail", "a")).limit(3).toList();
         String urgent = submit("bill", "a", 5);
         String sleeping = "SELECT task FROM ha_task_lane WHERE turn_at IS NULL";
 
