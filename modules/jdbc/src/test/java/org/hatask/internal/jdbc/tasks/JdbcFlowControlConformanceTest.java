@@ -493,7 +493,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         String high = submit("mail", "a", 1);
         List<String> low = List.of(submitUnderOtherLock(high), submit("plain", null));
 
-        assertThat(whileFirstKeyIsLocked(List.of(high), this::runNext)).hasSameElementsAs(low);
+        assertThat(whileFirstKeyIsLocked(List.of(high), () -> runNext(ORDERED))).hasSameElementsAs(low);
     }
 
     @Test
@@ -512,7 +512,7 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(store.claim(request(ORDERED))).hasSize(1);
         submit("mail", "a");
 
-        assertThat(whileFirstKeyIsLocked(List.of(running), this::runNext)).isEmpty();
+        assertThat(whileFirstKeyIsLocked(List.of(running), () -> runNext(ORDERED))).isEmpty();
 
         assertThat(retries).hasValue(0);
     }
@@ -808,10 +808,10 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
 
         transaction.executeWithoutResult(status -> {
             submit("mail", "a");
-            assertThat(onOtherThread(this::runNext)).hasSize(signals);
+            assertThat(onOtherThread(() -> runNext(ORDERED))).hasSize(signals);
         });
 
-        assertThat(jdbc.queryForList("SELECT id FROM ha_task_signal")).hasSize(1);
+        assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task_signal")).hasSize(1);
     }
 
     @Test
