@@ -285,10 +285,12 @@ final class ZonesBenchmark {
         ZoneTask withoutKeys = new ZoneTask("import", ZoneTask.Plain.class, "");
         cluster.growTo(1, slots, List.of(PLAIN, withoutKeys, ORDERED));
         for (ZoneTask imported : List.of(withoutKeys, ORDERED)) {
+            // Otherwise the claims would apply the signals before the round trips are delayed.
+            cluster.bean(TaskManager.class).commands().pause(imported.name());
             cluster.fillBacklog(imported, IMPORTED, IMPORTED, 50);
             String subject = imported == ORDERED ? "beside distinct keys" : "beside an import without keys";
-            measure(cluster, table, subject, Backlog.of("plain", PLAIN, 50, slots));
-            cluster.bean(TaskManager.class).commands().pause(imported.name());
+            Backlog plain = Backlog.of("plain", PLAIN, 50, slots);
+            measure(cluster, table, subject, plain, Backlog.of("imported", imported, 50, slots));
         }
     }
 
