@@ -24,7 +24,7 @@ export const nodesView = {
 
 function members(report, now) {
   const hasReasons = report.members.some(node => reason(node, now));
-  // Without its coordination store, the node refuses every command for a node.
+  // Without its coordination store, the node cannot carry out a command for a node.
   const isConnected = report.coordination.state === 'CONNECTED' && report.node.state !== 'JOINING';
   const rows = report.members.map(node => memberRow(node, report,
     figure('Up for', since(node.since, now)),

@@ -203,10 +203,9 @@ function deleteCommand({ task: { id, task, endedAt, haltsKey }, batchId, started
   });
 }
 
-function taskCommands({ id, task, state, haltsKey, failedAt, unreadable, dueAt, expiresAt }, now, hasCheckpoint = false) {
+function taskCommands({ id, task, state, haltsKey, failedAt, unreadable, dueAt }, now, hasCheckpoint = false) {
   const allowsRetry = ['FAILED', 'PARKED'].includes(state) || unreadable;
-  const hasExpired = Boolean(expiresAt) && Date.parse(expiresAt) <= now;
-  const isDueLater = isWaiting({ state, unreadable }) && Date.parse(dueAt) > now && !hasExpired;
+  const isDueLater = isWaiting({ state, unreadable }) && Date.parse(dueAt) > now;
   const forTask = (verb, effect, label) => command({ verb, label, subject: task, effect, detail: `Task ${id}`, path: '/durable', body: () => ({ id }) });
   return [
     isDueLater && forTask('Run', 'The task stops waiting for its time and becomes due now. Its attempts, its limit and the order of its key still apply.', 'Run now'),
