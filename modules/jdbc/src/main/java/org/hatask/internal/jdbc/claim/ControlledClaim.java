@@ -43,11 +43,12 @@ final class ControlledClaim {
     /** By which factor each pass reads more than the request needs at best. */
     private static final int[] GROWTH = {1, 4, 32, 128};
 
-    /** The most lanes that a pass loads beyond the request, and the most signals in a page. */
     private static final int MAX_LANES = 128;
 
     /** With fewer signals in a page, the usual arrivals between two claims would look like a backlog. */
     private static final int MIN_SIGNALS = 8;
+
+    private static final int MAX_SIGNALS = 64;
 
     /** How many further lanes a pass reads, because other claims may hold the first ones. */
     private static final int SPARE_LANES = 128;
@@ -112,7 +113,7 @@ final class ControlledClaim {
         boolean mayFindMore = true;
         for (int pass = 0; pass < GROWTH.length && mayFindMore && stillWanted() > 0; pass++) {
             List<TaskQueue> keyed = openQueuesWithKeys();
-            int pageSize = Math.min(MAX_LANES, Math.max(MIN_SIGNALS, stillWanted()) * GROWTH[pass]);
+            int pageSize = Math.min(MAX_SIGNALS, Math.max(MIN_SIGNALS, stillWanted()) * GROWTH[pass]);
             boolean hasMoreSignals =
                     !keyed.isEmpty() && signals.applyReady(laneTable, transaction.names(), keyed, pageSize);
             mayFindMore = new Pass(GROWTH[pass]).run() || hasMoreSignals;
