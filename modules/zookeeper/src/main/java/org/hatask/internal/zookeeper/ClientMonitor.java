@@ -2,6 +2,7 @@ package org.hatask.internal.zookeeper;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.UnresolvedAddressException;
 import java.util.Collection;
 import java.util.function.Function;
 import javax.security.auth.login.Configuration;
@@ -163,7 +164,12 @@ final class ClientMonitor implements ZookeeperFactory, ConnectionStateListener, 
         @Override
         public InetSocketAddress next(long spinDelay) {
             sendThread = Thread.currentThread();
-            return servers.next(spinDelay);
+            InetSocketAddress server = servers.next(spinDelay);
+            if (server.isUnresolved()) {
+                // The client then tries the next server. Its socket would log an error at every attempt.
+                throw new UnresolvedAddressException();
+            }
+            return server;
         }
 
         @Override
