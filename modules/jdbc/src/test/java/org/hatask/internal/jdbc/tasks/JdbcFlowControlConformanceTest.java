@@ -512,7 +512,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
         assertThat(store.claim(request(ORDERED))).hasSize(1);
         submit("mail", "a");
 
-        assertThat(whileFirstKeyIsLocked(List.of(running), () -> runNext(ORDERED))).isEmpty();
+        assertThat(whileFirstKeyIsLocked(List.of(running), () -> runNext(ORDERED)))
+                .isEmpty();
 
         assertThat(retries).hasValue(0);
     }
@@ -811,7 +812,8 @@ abstract class JdbcFlowControlConformanceTest extends FlowControlConformanceTest
             assertThat(onOtherThread(() -> runNext(ORDERED))).hasSize(signals);
         });
 
-        assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task_signal")).hasSize(1);
+        assertThat(jdbc.queryForList("SELECT DISTINCT key_hash FROM ha_task_signal"))
+                .hasSize(1);
     }
 
     @Test
