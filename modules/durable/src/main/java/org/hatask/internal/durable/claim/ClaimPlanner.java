@@ -3,7 +3,6 @@ package org.hatask.internal.durable.claim;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,9 +56,6 @@ final class ClaimPlanner {
      */
     record Plan(Set<String> names, int atMost, boolean prefetches, boolean overdueFirst) {}
 
-    /** The names whose last claim has prefetched. */
-    private final Set<String> prefetchedLast = new HashSet<>();
-
     /** The number of claims that have returned tasks. */
     private long successfulClaims;
 
@@ -84,18 +80,13 @@ final class ClaimPlanner {
         return Optional.of(new Plan(capacity.keySet(), atMost, prefetches, overdueFirst));
     }
 
-    /** Records how many tasks the claim of this plan has returned. */
-    void onClaimed(Plan plan, int tasks) {
+    /** Records how many tasks a claim has returned. */
+    void onClaimed(int tasks) {
         successfulClaims += tasks > 0 ? 1 : 0;
-        if (plan.prefetches()) {
-            prefetchedLast.addAll(plan.names());
-        } else {
-            prefetchedLast.removeAll(plan.names());
-        }
     }
 
     /** Returns the capacity of each name that has any. */
-    private Map<String, Integer> capacities(List<Demand> demands) {
+    private static Map<String, Integer> capacities(List<Demand> demands) {
         Map<String, List<Demand>> byLimit = new TreeMap<>();
         for (Demand demand : demands) {
             demand.limits()
@@ -113,13 +104,13 @@ final class ClaimPlanner {
         return capacity;
     }
 
-    private int prefetch(Demand demand, Map<String, List<Demand>> byLimit) {
+    private static int prefetch(Demand demand, Map<String, List<Demand>> byLimit) {
         if (!demand.mayWait() || !demand.limits().stream().allMatch(TaskLimit::isOnlyAnOrder)) {
-            return 0; // A task that waits for a slot may hold its ordered key, but must not use up a concurrency or a
-            // rate.
-        } else if (demand.fillsSharedSlots() && prefetchedLast.contains(demand.name())) {
-            return 0; // Prefetched tasks take each free slot at once. The last slot must become free, so that all names
-            // can compete.
+            // A task that waits for a slot may hold its ordered key, but must not use up a concurrency or a rate.
+            return 0;
+        } else if (demand.fillsSharedSlots()) {
+            // Prefetched tasks would take the last slot whenever it becomes free, even from a higher priority.
+            return 0;
         } else if (demand.freeSlots() <= 0) {
             return demand.prefetch();
         }

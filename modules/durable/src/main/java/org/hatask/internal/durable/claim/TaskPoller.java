@@ -175,7 +175,7 @@ final class TaskPoller {
         Plan plan = planned.get();
         ClaimRequest request = request(worker, plan, executable, effective);
         List<TaskRecord> records = store.claim(request, pacer::retrySoon);
-        planner.onClaimed(plan, records.size());
+        planner.onClaimed(records.size());
         List<ClaimedTask> claimed = reconciler.withoutRepeatedClaims(records).stream()
                 .map(record -> toClaimed(record, request))
                 .toList();

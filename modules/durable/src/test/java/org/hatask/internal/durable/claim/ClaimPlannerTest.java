@@ -29,6 +29,8 @@ class ClaimPlannerTest {
             the least capacity limits a claim         | a 4 0; b 2 0                    | [a] 4       | [a, b] 2
             a name without capacity is left out       | a 2 0; b 0 0; c -3 2            | none        | [a] 2
             a quick name prefetches                   | a 0 30; b 2 0                   | [a] 30+     | [a, b] 2+
+            a busy last slot allows no prefetch       | a 0 30 full; b 0 0 full         | none        | none
+            all names compete for the last slot       | a 1 30 full; b 1 0 full         | none        | [a, b] 1
             a claim has a maximum size                | a 500 0                         | none        | [a] 100
             a declaration can forbid a prefetch       | a 1 30 mustNotWait              | none        | [a] 1
             a concurrency forbids a prefetch          | a 1 30 concurrency              | none        | [a] 1
@@ -52,20 +54,6 @@ class ClaimPlannerTest {
     }
 
     @Test
-    void allNamesCompeteForTheLastSharedSlotBetweenTwoPrefetches() {
-        assertThat(claim("quick 0 10 full; urgent 0 0 full", 10).atMost()).isEqualTo(10);
-
-        assertThat(describe("quick -1 10; urgent 0 0", Selection.ALL, CEILING)).isEqualTo("[quick] 9+");
-        assertThat(describe("quick -1 10 full; urgent 0 0 full", Selection.ALL, CEILING))
-                .isEqualTo("none");
-        assertThat(describe("quick 1 10 full; urgent 1 0 full", Selection.LARGEST, CEILING))
-                .isEqualTo("none");
-        assertThat(claim("quick 1 10 full; urgent 1 0 full", 1).names()).containsOnly("quick", "urgent");
-
-        assertThat(claim("quick 0 10 full; urgent 0 0 full", 10).atMost()).isEqualTo(10);
-    }
-
-    @Test
     void everyFifthClaimThatFindsTasksTakesOverdueTasksFirst() {
         List<Boolean> overdueFirst = IntStream.of(1, 1, 0, 1, 1, 0, 1, 1)
                 .mapToObj(tasks -> claim("a 1 0", tasks).overdueFirst())
@@ -76,7 +64,7 @@ class ClaimPlannerTest {
 
     private Plan claim(String demands, int tasks) {
         Plan plan = planner.plan(parse(demands), Selection.ALL, CEILING).orElseThrow();
-        planner.onClaimed(plan, tasks);
+        planner.onClaimed(tasks);
         return plan;
     }
 
