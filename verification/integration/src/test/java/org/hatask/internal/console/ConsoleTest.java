@@ -600,6 +600,14 @@ class ConsoleTest {
             browser.awaitText("#errors", "is full");
             picture("twenty-names-failures");
             assertThat(edge("bottom", "#durable tbody tr")).isLessThan(900);
+
+            for (int i = 2; i < 20; i++) {
+                durable.prepare("mail" + i + ".send", "bert", 3).submit();
+            }
+            browser.goTo("#/tasks");
+            browser.awaitTrue("document.querySelectorAll('#concerns li').length >= 10");
+            picture("many-concerns");
+            assertThat(edge("bottom", "#durable tbody tr:nth-child(5)")).isLessThan(900);
         } finally {
             nodes.stop("names");
         }
@@ -1592,8 +1600,9 @@ class ConsoleTest {
         try {
             judge("no-master");
             show("nodes");
-            browser.awaitText("#nodes", "Commands");
-            awaitCommands("#nodes", "");
+            browser.awaitText("#groups", "Commands");
+            awaitCommands("#view", "");
+            browser.awaitText("#nodes", "not connected");
         } finally {
             nodes.zooKeeper().restart();
         }

@@ -8,7 +8,7 @@ import { moment, number } from './console.text.js';
 const COMPONENT_TONES = { RUNNING: 'ok', STARTING: 'info', STOPPING: 'info', STANDBY: 'warn', UNKNOWN: 'warn' };
 
 /** Renders the groups: first those without a master, then those with the most recent change. */
-export function groups(report, now) {
+export function groups(report, now, offersCommands) {
   const sorted = [...report.groups].sort((a, b) => Boolean(b.masterless) - Boolean(a.masterless) || newest(b).epoch - newest(a).epoch);
   return section({ id: 'groups', title: 'Groups', note: 'Masters and latest changes' },
     folded('Groups', ['Group', 'Masters', 'Since', 'Cause', commandsColumn], sorted.map(group => {
@@ -18,7 +18,7 @@ export function groups(report, now) {
         group.partitions > 1 ? longCell('Masters', shares(group)) : cell('Master', onlyMaster(group)),
         cell('Since', moment(last.since, now)),
         longCell('Cause', last.cause ?? unknown(), group.drained && h('small', null, `drained: ${group.drained.join(', ')}`)),
-        actionCell(groupCommands(group, report.members)));
+        actionCell(offersCommands && groupCommands(group, report.members)));
     })));
 }
 

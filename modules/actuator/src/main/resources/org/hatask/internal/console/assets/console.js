@@ -102,6 +102,7 @@ function followUrl() {
   }
   show($('views'), Object.entries(MENU).map(([name, text]) =>
     h('a', { href: url(name), 'aria-current': name === path.split('/')[0] && 'page' }, text)));
+  $('concerns').classList.toggle('brief', view !== overviewView);
   $('search').elements.q.value = params.q ?? '';
   render();
   return isNewPage;

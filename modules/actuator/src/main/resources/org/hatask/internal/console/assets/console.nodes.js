@@ -15,17 +15,24 @@ const SPANS = [[undefined, 'last changes'], ['600', '10 minutes'], ['3600', '1 h
 export const nodesView = {
   title: () => 'Nodes',
   render: ({ report, now, params }) => [
-    section({ id: 'nodes', title: 'Members', note: `${report.architecture.executes}.` }, members(report, now)),
+    section({ id: 'nodes', title: 'Members', note: membersNote(report) }, members(report, now)),
     masters(report, now, params.span),
-    report.groups && groups(report, now),
+    report.groups && groups(report, now, isConnected(report)),
     report.components && components(report, now),
   ],
 };
 
+/** Without its coordination store, this node cannot carry out a command for a node or a group. */
+function isConnected({ coordination, node }) {
+  return coordination.state === 'CONNECTED' && node.state !== 'JOINING';
+}
+
+function membersNote(report) {
+  return `${report.architecture.executes}.${commandsColumn && !isConnected(report) ? ' This node is not connected to the cluster, so it offers no commands here.' : ''}`;
+}
+
 function members(report, now) {
   const hasReasons = report.members.some(node => reason(node, now));
-  // Without its coordination store, the node cannot carry out a command for a node.
-  const isConnected = report.coordination.state === 'CONNECTED' && report.node.state !== 'JOINING';
   const rows = report.members.map(node => memberRow(node, report,
     figure('Up for', since(node.since, now)),
     hasReasons && longCell('Reason', reason(node, now) || unknown()),
@@ -33,9 +40,9 @@ function members(report, now) {
     figure('Executed', node.totals ? number(node.totals.executed) : unknown()),
     figure('Load', node.load?.system?.toFixed(2) ?? unknown()),
     cell('Heap', node.load ? heap(node.load) : unknown()),
-    actionCell(isConnected && nodeCommands(node, report))));
+    actionCell(isConnected(report) && nodeCommands(node, report))));
   const departed = report.departed.map(node => departedRow(node, now, hasReasons ? 9 : 8,
-    actionCell(isConnected && nodeCommand('Dismiss', node, 'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.'))));
+    actionCell(isConnected(report) && nodeCommand('Dismiss', node, 'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.'))));
   return table('Nodes', ['Node', 'Role', 'State', '#Up for', hasReasons && 'Reason', '#Calls', '#In flight', '#Executed', '#Load', 'Heap', commandsColumn],
     [rows, departed]);
 }
