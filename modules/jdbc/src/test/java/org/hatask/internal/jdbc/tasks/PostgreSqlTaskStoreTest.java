@@ -131,6 +131,8 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
             for (int round = 0; round < 20; round++) {
                 if (round == 15) {
                     fewestTrips.clear(); // The driver has now prepared the statements on the server.
+                    // The driver writes BEGIN separately and does not wait, but a fast response would count as a trip.
+                    proxy.delay(Duration.ofMillis(20));
                 }
                 newest.submit(List.of(task("mail").build(newest), task("mail").build(newest)));
                 List<TaskRecord> tasks = new ArrayList<>();
