@@ -76,6 +76,7 @@ final class ZonesBenchmark {
     private final int seconds;
     private final int leadSeconds;
     private final int keys;
+    private final int busyMillis;
     private final int stretch;
     private final List<Integer> nodeCounts;
     private final List<ZoneTask> kinds;
@@ -90,6 +91,7 @@ final class ZonesBenchmark {
         leadSeconds = arguments.number("lead-seconds", 15, 1);
         slotsOption = arguments.number("slots", 0, 0);
         keys = arguments.number("keys", 200, 1);
+        busyMillis = arguments.number("busy-millis", 20, 1);
         stretch = options.scenarios().equals(List.of("keys")) ? arguments.number("stretch", 1, 1) : 1;
         String nodes = arguments.text("nodes", "1,4,8");
         if (!nodes.matches("[1-9]\\d*(,[1-9]\\d*)*")) {
@@ -301,7 +303,7 @@ final class ZonesBenchmark {
                 .toList();
         cluster.growTo(1, slots, names);
         // One name may get all its slots for a while.
-        measure(cluster, table, "10 names", new Backlog("1 node", names, 20, slots * 1000.0 / 20));
+        measure(cluster, table, "10 names", new Backlog("1 node", names, busyMillis, slots * 1000.0 / busyMillis));
     }
 
     /** Runs the backlogs at the same time, and pauses their names afterwards. */
