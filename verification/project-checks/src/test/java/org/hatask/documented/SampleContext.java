@@ -120,6 +120,7 @@ public abstract class SampleContext {
     protected HaTasks tasks;
     protected HttpSecurity http;
     protected LocalDate day;
+    protected List<LocalDate> days;
     protected int pages;
     protected List<Integer> converted;
 
