@@ -37,6 +37,7 @@ import org.hatask.internal.intercept.TaskRegistrar;
 import org.hatask.internal.lifecycle.LocalCluster;
 import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.internal.node.ContextPause;
 import org.hatask.internal.node.Engine;
 import org.hatask.internal.node.LinkClosing;
 import org.hatask.internal.node.NodeLifecycle;
@@ -65,6 +66,7 @@ import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.event.EventListenerFactory;
 import org.springframework.core.Ordered;
@@ -241,8 +243,14 @@ public class HaAutoConfiguration {
         return new LinkClosing(engine.transport());
     }
 
+    @Bean
+    ContextPause haContextPause(Engine engine) {
+        return new ContextPause(engine);
+    }
+
     /** Joins the cluster when the application starts, and leaves the cluster when the application stops. */
     @Bean
+    @DependsOn("haContextPause")
     NodeLifecycle haNodeLifecycle(Engine engine, ApplicationContext context) {
         return new NodeLifecycle(engine, context);
     }

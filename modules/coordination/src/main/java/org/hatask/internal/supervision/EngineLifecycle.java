@@ -7,7 +7,7 @@ public interface EngineLifecycle extends SmartLifecycle {
 
     /**
      * Keeps the engine running while Spring's test framework pauses a cached context. Overrides a method that exists
-     * since Spring 7.
+     * since Spring 7. {@code ContextPause} holds back the work instead.
      */
     default boolean isPauseable() {
         return false;

@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.time.Duration;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Labels;
@@ -18,7 +19,8 @@ record Admission(
         Mastership mastership,
         MasterAdmission masterAdmission,
         Drains drains,
-        WaitLimit waitLimit) {
+        WaitLimit waitLimit,
+        BooleanSupplier isPaused) {
 
     /** Returns why this node must not start the attempt now, or null if the attempt may start. */
     Outcome.@Nullable Refused refusal(RunningAttempt runningAttempt, boolean isStoredTask, long now) {
@@ -40,6 +42,9 @@ record Admission(
                     "node " + node.id()
                             + " is excluded from the cluster, because its task declarations conflict with those of other"
                             + " nodes; see its log");
+        }
+        if (isStoredTask && isPaused.getAsBoolean()) {
+            return new Outcome.Refused(Refusal.DRAINING, "the context of node " + node.id() + " is paused");
         }
         Outcome.Refused drainRefusal = drains.refusal(node, runningAttempt, isStoredTask, now);
         if (drainRefusal != null) {

@@ -99,6 +99,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
     private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
+    private volatile boolean paused;
 
     /**
      * Receives the outcome of each attempt whose method was called, before the caller does. A failure after a new step is left out,
@@ -141,7 +142,7 @@ public final class TaskExecutor implements AutoCloseable {
         this.threads = new TaskPools(settings, nanoTime);
         this.attempts = new RunningAttempts(nanoTime);
         this.drains = new Drains(attempts.all(), nanoTime, idleSleep);
-        this.admission = new Admission(self, mastership, masterAdmission, drains, waitLimit);
+        this.admission = new Admission(self, mastership, masterAdmission, drains, waitLimit, this::isPaused);
         this.watchdog = new Watchdog(attempts, admission, drains, threads, nanoTime, idleSleep);
     }
 
@@ -452,6 +453,15 @@ public final class TaskExecutor implements AutoCloseable {
         return admission.refusal(
                         new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
                 == null;
+    }
+
+    /** Sets whether durable tasks and scheduled runs are refused, because Spring has paused the application context. */
+    public void setPaused(boolean paused) {
+        this.paused = paused;
+    }
+
+    public boolean isPaused() {
+        return paused;
     }
 
     /** Sets the source of the collectors for the children of batches. */

@@ -42,7 +42,10 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     private final Map<Partition, MastershipRunner> runners = new ConcurrentHashMap<>();
 
     private final Map<Partition, Long> noRebalanceUntil = new ConcurrentHashMap<>();
-    private final CompletableFuture<Void> refreshed = new CompletableFuture<>();
+
+    /** Completes when the application context has started or resumed. New runners wait for this future. */
+    private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
+
     private volatile List<Component> components = List.of();
     private volatile @Nullable Long shutdownDeadline;
     private volatile boolean running;
@@ -123,7 +126,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
                 .collect(Collectors.toSet());
         MastershipRunner runner = new MastershipRunner(componentsOf(partition).toList(), taskBeans, epoch, host);
         MastershipRunner previous = runners.put(partition, runner);
-        runner.launch(partition, previous == null ? DONE : previous.stop(deadline()), refreshed);
+        runner.launch(partition, previous == null ? DONE : previous.stop(deadline()), ready);
         return runner.promoted;
     }
 
@@ -186,6 +189,28 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
         });
     }
 
+    /**
+     * Stops the components until {@link #resume}. This node keeps its masterships.
+     *
+     * @return completes when the components have stopped
+     */
+    public synchronized CompletableFuture<Void> pause() {
+        CompletableFuture<Void> stopped = allStopped();
+        ready = new CompletableFuture<>();
+        runners.forEach((partition, runner) -> {
+            if (!runner.isStopRequested()) {
+                onGained(partition, runner.epoch);
+            }
+        });
+        return stopped;
+    }
+
+    /** Starts the components after a {@link #pause}, and waits for the first attempt, at most for the timeout. */
+    public void resume() {
+        ready.complete(null);
+        awaitAll(runners.values().stream().map(runner -> CompletableFuture.anyOf(runner.attempted, runner.stopped)));
+    }
+
     /** Returns whether a move for load balancing must wait, for example because a scheduled method is running. */
     public boolean isBusy(Partition partition) {
         if (componentsOf(partition).anyMatch(Component::hasFailedRepeatedly)) {
@@ -216,11 +241,12 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
 
     /** Waits until this node has tried to start each component, at most for the timeout. For a node without a cluster. */
     public void awaitStart() {
-        CompletableFuture<Void> timeout = Timeouts.completeAfter(
-                new CompletableFuture<Void>(), null, host.timeout().toNanos());
-        for (Component component : components) {
-            CompletableFuture.anyOf(component.attempted, timeout).join();
-        }
+        awaitAll(components.stream().map(component -> component.attempted));
+    }
+
+    private void awaitAll(Stream<CompletableFuture<?>> starts) {
+        CompletableFuture<Void> all = CompletableFuture.allOf(starts.toArray(CompletableFuture[]::new));
+        Timeouts.completeAfter(all, null, host.timeout().toNanos()).join();
     }
 
     @Override
@@ -229,7 +255,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
             return;
         }
         if (event instanceof ContextRefreshedEvent) {
-            refreshed.complete(null);
+            ready.complete(null);
         } else if (event instanceof ContextClosedEvent) {
             shutdownDeadline = deadline();
         }
@@ -256,9 +282,12 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     @Override
     public void stop(Runnable callback) {
         stop();
-        CompletableFuture.allOf(
-                        runners.values().stream().map(runner -> runner.stopped).toArray(CompletableFuture[]::new))
-                .thenRun(callback);
+        allStopped().thenRun(callback);
+    }
+
+    private CompletableFuture<Void> allStopped() {
+        return CompletableFuture.allOf(
+                runners.values().stream().map(runner -> runner.stopped).toArray(CompletableFuture[]::new));
     }
 
     @Override

@@ -53,6 +53,9 @@ final class MastershipRunner {
     /** Completes when this node may act as master. Fails after the rollback of a promotion. Only a cold standby has to wait. */
     final CompletableFuture<Void> promoted = new CompletableFuture<>();
 
+    /** Completes after the first attempt to start all components. */
+    final CompletableFuture<Void> attempted = new CompletableFuture<>();
+
     final CompletableFuture<Void> stopped = new CompletableFuture<>();
 
     private final List<Component> components;
@@ -121,6 +124,7 @@ final class MastershipRunner {
             while (!stopRequested.isDone()) {
                 startDue();
                 components.forEach(component -> component.attempted.complete(null));
+                attempted.complete(null);
                 pause();
                 startOrder.forEach(component -> attempt(component, component::check));
                 startOrder.forEach(Component::finishFailure);
@@ -344,6 +348,10 @@ final class MastershipRunner {
             }
         }
         return stopped;
+    }
+
+    boolean isStopRequested() {
+        return stopRequested.isDone();
     }
 
     boolean isAborted() {

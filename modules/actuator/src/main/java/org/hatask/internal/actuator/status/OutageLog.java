@@ -9,21 +9,22 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
-import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.context.SmartLifecycle;
 
 /**
  * Logs a warning with reason and remedy when tasks cannot run for longer than an election takes, and logs the recovery.
  * An outage is thus visible even if the endpoint is not monitored. Outages of the task store are logged by the durable
  * module instead. Each check also publishes the {@link ConcernEvents}, and passes the status to the alerts.
  *
- * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state.
+ * <p>The status is checked every five seconds on a dedicated thread, which owns the mutable state. The checks stop while Spring pauses
+ * the context of a test, because the work that waits then is no outage.
  */
-public final class OutageLog implements EngineLifecycle {
+public final class OutageLog implements SmartLifecycle {
 
     private static final long PERIOD_SECONDS = 5;
 
