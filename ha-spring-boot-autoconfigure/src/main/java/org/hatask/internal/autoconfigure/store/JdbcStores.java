@@ -85,30 +85,29 @@ public final class JdbcStores {
         DatabaseAddress.configured(source.dataSource())
                 .ifPresent(
                         database -> cloud.requireShared(database, "durable tasks would be lost with their instance"));
+        boolean isTest = properties.standalone() && TestSupport.isSpringBootTest(context.getEnvironment());
         return new JdbcTaskStore(
                 source.dataSource(),
                 new JdbcStoreSettings(
                         source.name(),
                         properties.jdbc().tablePrefix(),
-                        storedClusterName(),
+                        storedClusterName(isTest),
                         settings.maxCharacters(),
                         settings.statementTimeout(),
                         properties.jdbc().createsTables(),
-                        properties.taskEncryption()));
+                        properties.taskEncryption(),
+                        /* temporary= */ isTest));
     }
 
     /**
      * Returns the cluster name in the rows of this node. A standalone node is its own master, so it must not claim the
-     * tasks of the real cluster. Spring keeps the contexts of earlier tests running, so each of them needs another name.
+     * tasks of the real cluster. Spring keeps the contexts of earlier tests open, so each of them needs another name.
      */
-    private String storedClusterName() {
+    private String storedClusterName(boolean isTest) {
         String name = ClusterName.of(properties, context);
         if (!properties.standalone()) {
             return name;
         }
-        return name
-                + (TestSupport.isSpringBootTest(context.getEnvironment())
-                        ? ":test-" + UUID.randomUUID()
-                        : ":standalone");
+        return name + (isTest ? ":test-" + UUID.randomUUID() : ":standalone");
     }
 }

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -262,6 +263,36 @@ class StandaloneTest {
                         .contains(waiting);
                 assertThat(other.getBean(HaTasks.class).find(waiting)).isEmpty();
                 assertThat(other.getBean(Shop.class).refilled()).isEmpty();
+            }
+        }
+
+        @Test
+        void onlyTheContextOfATestDeletesItsRowsWhenItCloses(@Autowired JdbcTemplate jdbc) throws Exception {
+            MergedContextConfiguration configuration =
+                    BootstrapUtils.resolveTestContextBootstrapper(Other.class).buildMergedContextConfiguration();
+            String ofTest = submitAndClose(
+                    (ConfigurableApplicationContext) new SpringBootContextLoader().loadContext(configuration));
+            String ofApplication = submitAndClose(TestNodes.application(Application.class)
+                    .properties(
+                            "ha.standalone=true",
+                            "ha.cluster=test-" + UUID.randomUUID(),
+                            "ha.task-store.type=jdbc",
+                            "spring.autoconfigure.exclude=",
+                            "spring.datasource.url=jdbc:h2:mem:cached-contexts")
+                    .run());
+
+            assertThat(jdbc.queryForList("SELECT id FROM ha_task", String.class))
+                    .contains(ofApplication)
+                    .doesNotContain(ofTest);
+        }
+
+        private String submitAndClose(ConfigurableApplicationContext context) {
+            try (context) {
+                return context.getBean(HaTasks.class)
+                        .prepare("shop.refill", "tea")
+                        .startAfter(Duration.ofDays(1))
+                        .submit()
+                        .id();
             }
         }
     }

@@ -13,6 +13,7 @@ import org.hatask.internal.jdbc.Schema;
  * @param statementTimeout the timeout of one statement
  * @param createTables whether to create missing tables; in H2 they are always created
  * @param encryption whether values are encrypted, and with which keys
+ * @param temporary whether the cluster name was generated for this store alone, so that the store deletes its rows when it closes
  */
 public record JdbcStoreSettings(
         String dataSourceName,
@@ -21,7 +22,8 @@ public record JdbcStoreSettings(
         int maxPayload,
         Duration statementTimeout,
         boolean createTables,
-        Encryption encryption) {
+        Encryption encryption,
+        boolean temporary) {
 
     /**
      * Rejects a cluster name that would need escaping, because the name is inserted into SQL statements as a literal.
@@ -32,6 +34,18 @@ public record JdbcStoreSettings(
                     "The cluster name '" + cluster
                             + "' cannot be stored with tasks. Set ha.cluster to at most 255 letters, digits, '.', ':', '_' or '-'.");
         }
+    }
+
+    /** Creates the settings of a store that keeps its rows. */
+    public JdbcStoreSettings(
+            String dataSourceName,
+            String prefix,
+            String cluster,
+            int maxPayload,
+            Duration statementTimeout,
+            boolean createTables,
+            Encryption encryption) {
+        this(dataSourceName, prefix, cluster, maxPayload, statementTimeout, createTables, encryption, false);
     }
 
     public Schema schema() {

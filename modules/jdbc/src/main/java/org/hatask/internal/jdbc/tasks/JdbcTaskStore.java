@@ -246,18 +246,13 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     /** Deletes the tasks, schedules, batches and limits of this cluster, for a test. The workers stay registered. */
     public void deleteAll() {
-        for (String table : List.of(
-                "tasks",
-                "history",
-                "keys",
-                "checkpoints",
-                "progress",
-                "lanes",
-                "signals",
-                "rates",
-                "control",
-                "schedules",
-                "batches")) {
+        // The schedules and batches come first, because a job that is still running can submit their tasks.
+        deleteRows("schedules", "batches", "tasks", "history", "keys", "checkpoints", "progress");
+        deleteRows("lanes", "signals", "rates", "control");
+    }
+
+    private void deleteRows(String... tables) {
+        for (String table : tables) {
             connections.update("DELETE FROM {" + table + "} WHERE cluster = {cluster}", Map.of());
         }
     }
@@ -675,6 +670,17 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public void close() {
+        if (connections.settings().temporary()) {
+            try {
+                reserved.deleteAll();
+                reserved.deleteRows("keyLocks", "workers", "activity", "secrets");
+            } catch (TaskStoreException e) {
+                log.info(
+                        "The rows of the test's cluster '{}' stay in the database: {}",
+                        connections.settings().cluster(),
+                        e.getMessage());
+            }
+        }
         connections.close();
         reserved.connections.close();
         workers.leaseConnections().close();

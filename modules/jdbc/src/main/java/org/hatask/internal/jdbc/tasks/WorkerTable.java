@@ -116,7 +116,10 @@ record WorkerTable(TaskStoreConnections connections, TaskStoreConnections leaseC
 
     @Override
     public void release(String id) {
-        connections.update(END_NOW + " WHERE cluster = {cluster} AND id = :id", Map.of("id", id));
+        // A temporary store deletes the row next. The shutdown would otherwise wait twice for a stopped database.
+        if (!connections.settings().temporary()) {
+            connections.update(END_NOW + " WHERE cluster = {cluster} AND id = :id", Map.of("id", id));
+        }
     }
 
     @Override

@@ -8,13 +8,18 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.sql.Connection;
+import java.sql.ResultSetMetaData;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Timestamp;
+import java.sql.Types;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -69,6 +74,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.dao.ConcurrencyFailureException;
 import org.springframework.dao.DataAccessException;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.ResultSetExtractor;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -374,6 +380,78 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         assertThat(newest.outdated(10)).containsExactly(outdated);
         assertThat(newest.paused()).containsExactly("mail");
         assertThat(newest.workers().ids()).containsExactly("w.1");
+    }
+
+    private static JdbcStoreSettings temporary(String cluster) {
+        return new JdbcStoreSettings(
+                "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, true);
+    }
+
+    @Test
+    void onlyATemporaryStoreDeletesItsRowsWhenItCloses() {
+        List<String> tables = TABLES.stream()
+                .filter(table -> !table.matches("ha_(schema|fence|coordination.*)"))
+                .toList();
+        tables.forEach(table -> jdbc.execute("DELETE FROM " + table));
+        tables.forEach(table -> insertRow(table, "shop:test-1", 1));
+        tables.forEach(table -> insertRow(table, "shop:test-2", 2));
+
+        open(pool, temporary("shop:test-1")).close();
+        storeOf("shop:test-2").close();
+
+        for (String table : tables) {
+            assertThat(jdbc.queryForList("SELECT cluster FROM " + table, String.class))
+                    .as(table)
+                    .containsExactly("shop:test-2");
+        }
+    }
+
+    /** Inserts a row that has arbitrary values in its required columns. */
+    private void insertRow(String table, String cluster, int number) {
+        Map<String, Object> values = new HashMap<>();
+        jdbc.query("SELECT * FROM " + table + " WHERE 1 = 0", (ResultSetExtractor<Void>) rows -> {
+            ResultSetMetaData columns = rows.getMetaData();
+            for (int i = 1; i <= columns.getColumnCount(); i++) {
+                if (columns.isNullable(i) == ResultSetMetaData.columnNoNulls && !columns.isAutoIncrement(i)) {
+                    values.put(
+                            columns.getColumnName(i).toLowerCase(Locale.ROOT),
+                            switch (columns.getColumnType(i)) {
+                                case Types.BIT, Types.BOOLEAN -> false;
+                                case Types.TINYINT, Types.SMALLINT, Types.INTEGER, Types.BIGINT -> number;
+                                case Types.TIMESTAMP, Types.TIMESTAMP_WITH_TIMEZONE -> Timestamp.from(Instant.now());
+                                default -> String.valueOf(number);
+                            });
+                }
+            }
+            return null;
+        });
+        values.put("cluster", cluster);
+        values.replace("state", "QUARANTINED");
+        jdbc.update(
+                "INSERT INTO " + table + " (" + String.join(", ", values.keySet()) + ") VALUES ("
+                        + String.join(", ", Collections.nCopies(values.size(), "?")) + ")",
+                values.values().toArray());
+    }
+
+    @Test
+    void aTemporaryStoreTriesAStoppedDatabaseOnlyOnceWhileItsNodeStops(CapturedOutput output) {
+        AtomicInteger attempts = new AtomicInteger();
+        DataSource stopped = new DelegatingDataSource(pool) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                attempts.incrementAndGet();
+                throw new SQLException("Connection refused", "08001");
+            }
+        };
+        assertThatThrownBy(() -> open(stopped, settings()).reserved().workers().release("w.1"));
+        int forRelease = attempts.getAndSet(0);
+
+        JdbcTaskStore store = open(stopped, temporary("shop:test-1"));
+        store.reserved().workers().release("w.1");
+        store.close();
+
+        assertThat(attempts).hasValue(forRelease);
+        assertThat(output).contains("The rows of the test's cluster 'shop:test-1' stay in the database");
     }
 
     @Test
