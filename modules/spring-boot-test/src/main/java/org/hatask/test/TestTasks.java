@@ -70,6 +70,12 @@ public final class TestTasks {
         }
     }
 
+    void restore() {
+        if (runtime.store() != null) {
+            runtime.restore();
+        }
+    }
+
     /**
      * Lists the tasks of this test, including the finished ones.
      *
@@ -113,7 +119,8 @@ public final class TestTasks {
     }
 
     /**
-     * Runs a {@code @Scheduled} task once for the time of the {@link #clock}, and throws its exception unchanged.
+     * Runs a {@code @Scheduled} task once for the time of the {@link #clock}, and throws its exception unchanged. Also runs a task whose
+     * cron expression is {@code "-"}.
      *
      * @param task the name of the task
      * @see #runSchedule(String, String, Instant)
@@ -129,7 +136,7 @@ public final class TestTasks {
      * @param id the id of the schedule; empty for {@code @Scheduled}
      * @param scheduledTime the value of {@link org.hatask.TaskContext#scheduledTime}, in the past or in the future
      * @throws IllegalArgumentException if there is no such schedule
-     * @throws IllegalStateException if the previous run or its batch has not finished
+     * @throws IllegalStateException if the previous run or its batch has not finished, or if this node may not start the task
      */
     public void runSchedule(String task, String id, Instant scheduledTime) {
         requireNoOtherTransaction();

@@ -23,6 +23,14 @@ final class TestTasksListener extends AbstractTestExecutionListener {
         }
     }
 
+    /** Runs after the {@code @BeforeEach} methods and the {@code @Sql} scripts, which may have emptied the tables. */
+    @Override
+    public void beforeTestExecution(TestContext test) {
+        if (usesTestTasks(test)) {
+            test.getApplicationContext().getBean(TestTasks.class).restore();
+        }
+    }
+
     @Override
     public void afterTestMethod(TestContext test) {
         if (usesTestTasks(test)) {

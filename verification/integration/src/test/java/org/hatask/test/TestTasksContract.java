@@ -121,6 +121,12 @@ abstract class TestTasksContract {
             self.mail("for " + TaskContext.current().scheduledTime().orElseThrow());
         }
 
+        @Scheduled(cron = "-")
+        @HaTask(retry = @Retry(maxAttempts = 2, delay = "1m"), then = "shop.settled")
+        public void remind() {
+            self.mail("reminder");
+        }
+
         @HaTask(delivery = DURABLE)
         public void settled(BatchResult result) {
             events.add("settled");
@@ -328,6 +334,18 @@ abstract class TestTasksContract {
 
         doThrow(new IllegalStateException("no data")).when(shop).settle();
         assertThatThrownBy(() -> testTasks.runSchedule("shop.settle")).hasMessage("no data");
+    }
+
+    @Test
+    void aScheduleThatIsSwitchedOffRunsWithItsRetriesAndItsBatch() {
+        doThrow(new IllegalStateException("busy")).doCallRealMethod().when(shop).remind();
+
+        assertThatThrownBy(() -> testTasks.runSchedule("shop.remind")).hasMessage("busy");
+        testTasks.moveClock(Duration.ofHours(1));
+        testTasks.runDue();
+
+        assertThat(events).containsExactly("reminder", "settled");
+        assertThatThrownBy(() -> schedules.runNow("shop.remind")).hasMessageContaining("cron = \"-\"");
     }
 
     @Test

@@ -6,17 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.HaSchedules;
 import org.hatask.HaTask;
+import org.hatask.MasterOnly;
+import org.hatask.Role;
 import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Extended;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.test.annotation.DirtiesContext;
@@ -36,6 +42,37 @@ class TestTasksTest {
             assertThat(testTasks.runDue()).hasSize(3);
             assertThat(total).isCompletedWithValue(14);
         }
+
+        @Nested
+        class AfterATruncation {
+            @Autowired
+            private JdbcTemplate jdbc;
+
+            @BeforeEach
+            void truncateAllTables() {
+                jdbc.queryForList(
+                                "SELECT table_name FROM information_schema.tables WHERE table_schema = 'PUBLIC'",
+                                String.class)
+                        .forEach(table -> jdbc.execute("TRUNCATE TABLE " + table));
+            }
+
+            @Test
+            void theTasksOfTheTestRun() {
+                shop.book("a", 1);
+                testTasks.runDue();
+                truncateAllTables();
+                shop.book("a", 2);
+                shop.mail("mail");
+                testTasks.runDue();
+
+                assertThat(events).containsExactly("a1", "a2", "mail");
+            }
+
+            @Test
+            void theDeclaredSchedulesExist(@Autowired HaSchedules schedules) {
+                assertThat(schedules.find("shop.settle", "")).isPresent();
+            }
+        }
     }
 
     @Nested
@@ -45,8 +82,58 @@ class TestTasksTest {
     @Configuration(proxyBeanMethods = false)
     @EnableAutoConfiguration
     @EnableScheduling
+    static class SwitchedOff {
+        @Scheduled(cron = "-")
+        @HaTask(name = "off")
+        public void run() {
+            throw new IllegalStateException("has run");
+        }
+    }
+
+    @MasterOnly
+    static class BrokenFeed implements Lifecycle {
+        @Scheduled(cron = "-")
+        @HaTask(name = "poll", role = Role.MASTER)
+        public void poll() {}
+
+        @Override
+        public void start() {
+            throw new IllegalStateException("no broker");
+        }
+
+        @Override
+        public void stop() {}
+
+        @Override
+        public boolean isRunning() {
+            return false;
+        }
+    }
+
+    @Nested
+    @SpringBootTest(
+            classes = {SwitchedOff.class, BrokenFeed.class},
+            properties = "ha.task-store.type=jdbc")
+    @AutoConfigureTestTasks
+    @DirtiesContext
+    class WithAllSchedulesSwitchedOff {
+        @Test
+        void aScheduleRuns(@Autowired TestTasks tasks) {
+            assertThatThrownBy(() -> tasks.runSchedule("off")).hasMessage("has run");
+        }
+
+        @Test
+        void aScheduleThatTheNodeMayNotRunIsExplained(@Autowired TestTasks tasks) {
+            assertThatThrownBy(() -> tasks.runSchedule("poll")).hasMessageContaining("@MasterOnly bean");
+            assertThat(tasks.submitted()).isEmpty();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableAutoConfiguration
+    @EnableScheduling
     static class Nightly {
-        @Scheduled(cron = "0 0 1 * * *")
+        @Scheduled(cron = "-")
         @HaTask(name = "snoozing")
         public void snooze() {
             throw new SnoozeException(Duration.ofHours(1));

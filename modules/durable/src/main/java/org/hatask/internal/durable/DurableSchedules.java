@@ -114,7 +114,7 @@ public final class DurableSchedules implements HaSchedules {
     public HaSchedule runNow(String task, String id, @Nullable Instant scheduledTime) {
         awaitIfDeclared(task, id);
         Supplier<RuntimeException> missing = () -> new IllegalArgumentException("Task '" + task + "' has no schedule "
-                + (id.isEmpty() ? "of @Scheduled" : "with the id '" + id + "'")
+                + (id.isEmpty() ? "of @Scheduled, or cron = \"-\" has switched it off" : "with the id '" + id + "'")
                 + ". Give only the name of a @Scheduled task, or also the id of a schedule that put(…) has stored.");
         return write(
                 "an extra run of schedule '" + id + "' of task " + task,

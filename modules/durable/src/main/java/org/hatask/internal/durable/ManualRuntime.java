@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
+import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.claim.ManualClaimLoop;
@@ -95,7 +96,20 @@ public final class ManualRuntime {
     public void reset() {
         started().claimLoop().abandon();
         started().runtime().limits.refresh();
+        restore();
         started().runtime().schedules.declare();
+    }
+
+    /** Stores the worker and the declared schedules again if the test has emptied the tables. A missing worker cannot claim tasks. */
+    public void restore() {
+        DurableRuntime runtime = started().runtime();
+        String worker = runtime.claimLoop.lease().worker();
+        // Reads first, because the transaction of the test may have locked the row.
+        if (worker != null && !manager.store().workers().ids().contains(worker)) {
+            Node self = dependencies.cluster().view().self();
+            manager.store().workers().register(worker, self.id(), self.incarnation(), LEASE);
+            runtime.schedules.declare();
+        }
     }
 
     /** Returns the tasks of this name, or with null of all names, in the order of their submission. */
@@ -122,6 +136,7 @@ public final class ManualRuntime {
 
     /** Runs tasks until none is due. */
     public List<ManualClaimLoop.Result> runDue() {
+        restore();
         do {
             advance();
         } while (started().claimLoop().runNext());
@@ -146,6 +161,11 @@ public final class ManualRuntime {
         if (id.isEmpty() && !manager.hasStore()) {
             return runWithoutStore(task, time);
         }
+        if (!started().claimLoop().mayRun(task.name())) {
+            throw new IllegalStateException("Task " + name + " did not run, because this node may not start it."
+                    + " Check that its @MasterOnly bean has started, and that the context is not paused.");
+        }
+        restore();
         advance();
         TaskRecord run = started()
                 .runtime()

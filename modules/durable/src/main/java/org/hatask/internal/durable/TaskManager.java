@@ -87,7 +87,8 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
                     : new SchedulesOnlyMode(
                             this, dependencies, () -> Instant.now().plus(clockOffset));
         }
-        if (registry().all().stream().noneMatch(TaskDefinition::isStored)) {
+        // A test can also run a schedule that is switched off.
+        if (registry().all().stream().noneMatch(task -> task.isStored() || (test != null && task.scheduled()))) {
             return idle;
         }
         return test != null

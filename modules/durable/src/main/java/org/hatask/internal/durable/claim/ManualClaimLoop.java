@@ -55,7 +55,12 @@ public final class ManualClaimLoop {
         return !records.isEmpty();
     }
 
-    /** Runs a due task regardless of its limits. Returns false if its method was not called. */
+    /** Returns whether this node may now start the tasks of this name. */
+    public boolean mayRun(String task) {
+        return poller.requestForOne().tasks().containsKey(task);
+    }
+
+    /** Runs a due task regardless of its limits, after {@link #mayRun}. Returns false if its method was not called. */
     public boolean run(String id) {
         ClaimRequest request = poller.requestForOne();
         TaskRecord record = store.change(id, task -> request.claim(task, store.now()))

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.hatask.NodeLoss;
 import org.hatask.internal.cluster.ClusterView;
@@ -256,14 +257,15 @@ final class TaskPoller {
         }
     }
 
-    /** Returns the request for the next task of any name. */
+    /** Returns the request of a test for the next task of any name, also for the run of a schedule that is switched off. */
     ClaimRequest requestForOne() {
         ClusterView view = dependencies.cluster().view();
         Lease holder = new Lease(
                 Objects.requireNonNull(lease.worker(), "The node is not registered in the task store"),
                 view.self().id());
-        return new ClaimRequest(
-                holder, executableTasks(view), Set.of(), 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
+        Map<String, ClaimRequest.Claimable> executable =
+                claimable(task -> (task.isStored() || task.scheduled()) && mayStart(view, task));
+        return new ClaimRequest(holder, executable, Set.of(), 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
     }
 
     ClaimedTask toClaimed(TaskRecord record, ClaimRequest request) {
@@ -285,9 +287,13 @@ final class TaskPoller {
 
     /** Returns the tasks that this node may execute now. */
     Map<String, ClaimRequest.Claimable> executableTasks(ClusterView view) {
+        return claimable(task -> mayExecute(view, task));
+    }
+
+    private Map<String, ClaimRequest.Claimable> claimable(Predicate<TaskDefinition> isExecutable) {
         Map<String, ClaimRequest.Claimable> executable = new HashMap<>();
         for (TaskDefinition task : registry.all()) {
-            if (mayExecute(view, task)) {
+            if (isExecutable.test(task)) {
                 Set<String> others =
                         dependencies.candidatesForRetry(task).map(Node::id).collect(Collectors.toSet());
                 executable.put(
@@ -303,8 +309,11 @@ final class TaskPoller {
     }
 
     private boolean mayExecute(ClusterView view, TaskDefinition task) {
-        return task.isStored()
-                && RoleRule.allowsClaim(dependencies.mastership(), view, task.role(), EligibleNodes.partition(task))
+        return task.isStored() && mayStart(view, task);
+    }
+
+    private boolean mayStart(ClusterView view, TaskDefinition task) {
+        return RoleRule.allowsClaim(dependencies.mastership(), view, task.role(), EligibleNodes.partition(task))
                 && runner.admits(task);
     }
 }
