@@ -179,7 +179,7 @@ public final class TaskExecutor implements AutoCloseable {
         boolean light = settings.isLight(attempt.task()) && !runningAttempt.isOrderedCall();
         FairShares slots = light ? lightAttemptSlots : remoteAttemptSlots;
         // A method can block before it returns its future, so the many slots do not limit its queue.
-        boolean queueIsFull = light && !pool.hasRoom(task, settings.maxQueued(attempt.task()));
+        boolean queueIsFull = light && !pool.hasRoom(task, settings.lightQueueLimit(attempt.task()));
         if (usesRemoteSlot && (queueIsFull || !slots.tryAcquire(task))) {
             attempts.finishWithoutRunning(runningAttempt, busyRefusal(runningAttempt));
             runningAttempt.outcome().thenAccept(onOutcome);
@@ -278,7 +278,11 @@ public final class TaskExecutor implements AutoCloseable {
                 });
     }
 
-    /** Returns false for a task that cannot choose another node, because its calls can wait only here. */
+    /**
+     * Returns whether all threads of the task's own pool are taken, and none has started a call for longer than both {@link
+     * TaskDefinition#slowAfterAlone} and {@link #TIMES_USUAL_DURATION} usual calls. Returns false for a task that cannot choose another
+     * node, because its calls can wait only here.
+     */
     private boolean allSlotsHang(FairPool pool, TaskDefinition task) {
         if (settings.ownThreads(task) == 0 || !task.hasChoiceOfNodes()) {
             return false;

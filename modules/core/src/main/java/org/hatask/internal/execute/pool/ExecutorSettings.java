@@ -36,7 +36,11 @@ public record ExecutorSettings(
         return threads != null ? threads : DEFAULT_BUSY_THRESHOLD;
     }
 
-    /** Returns whether {@link #LIGHT_ATTEMPTS} of a task may be in progress, because they can wait without a platform thread. */
+    /**
+     * Returns whether {@link #LIGHT_ATTEMPTS} of a task may be in progress, because they can wait without a platform thread. The attempts
+     * of a task with {@code slots} or other {@linkplain #ownThreads own threads} wait in a queue. Unless {@code threads} is set, attempts
+     * on virtual threads and those that return a future are light too.
+     */
     public boolean isLight(TaskDefinition task) {
         return ownThreads(task) > 0 || (threads == null && (virtualThreads || task.async()));
     }
@@ -56,7 +60,7 @@ public record ExecutorSettings(
      * Returns how many remote attempts of this light task may wait for a thread. A node queues any number of its own calls, so with a short
      * queue on the other nodes, it would keep most of a fan-out.
      */
-    public int maxQueued(TaskDefinition task) {
+    public int lightQueueLimit(TaskDefinition task) {
         return queueCapacity == null && ownThreads(task) > 0 ? Integer.MAX_VALUE : maxQueued();
     }
 
