@@ -27,6 +27,9 @@ final class CallTimes {
     private int running;
     private int startsUntilBlame;
 
+    /** Since when calls have been running without a success. Has no meaning while no call runs. */
+    private long waitingSince;
+
     /** May overflow, which does not change the sum of the ages. */
     private long sumOfStarts;
 
@@ -35,6 +38,7 @@ final class CallTimes {
     }
 
     synchronized void addRunning(long start) {
+        waitingSince = running == 0 ? start : waitingSince;
         running++;
         sumOfStarts += start;
         startsUntilBlame = Math.max(0, startsUntilBlame - 1);
@@ -57,14 +61,17 @@ final class CallTimes {
         advanceTo(now);
         current.nanos += tookNanos;
         current.successes += succeeded ? 1 : 0;
+        waitingSince = succeeded ? now : waitingSince;
     }
 
     /**
      * Returns a high estimate of the mean. A running or failed call adds only its time, because it does not show how soon the node
-     * would succeed. The result is infinite without a success, and NaN without a call.
+     * would succeed. The result is infinite without a success, and NaN without a call. It is at least the time for which calls have
+     * been running without a success, so that earlier successes do not hide that the task has begun to hang here too.
      */
     synchronized double highMean(long now) {
-        return totalNanos(now) / (current.successes + previous.successes);
+        double mean = totalNanos(now) / (current.successes + previous.successes);
+        return running == 0 ? mean : Math.max(mean, (double) (now - waitingSince));
     }
 
     /** Returns whether no good call is recent, and the mean would exceed this time even if the running calls succeeded now. */

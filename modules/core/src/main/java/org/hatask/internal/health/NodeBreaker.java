@@ -92,6 +92,9 @@ final class NodeBreaker {
 
     private long lastReachedNanos;
 
+    /** When the latest call that was slow by a comparison leaves the window. */
+    private long slowUntilNanos;
+
     /** The decision of the {@link ExclusionGuard}. Written under the monitor of {@link NodeHealth}. */
     private volatile boolean excluded;
 
@@ -102,6 +105,7 @@ final class NodeBreaker {
         this.settings = settings;
         this.nanoTime = nanoTime;
         this.lastReachedNanos = nanoTime.getAsLong();
+        this.slowUntilNanos = lastReachedNanos;
         breaker.getEventPublisher().onStateTransition(event -> detectOverwrite(event.getStateTransition()));
     }
 
@@ -156,6 +160,14 @@ final class NodeBreaker {
         return signal == HealthSignal.BAD
                 ? update(() -> breaker.onError(nanos, TimeUnit.NANOSECONDS, BadCallException.INSTANCE), null)
                 : update(() -> breaker.onSuccess(nanos, TimeUnit.NANOSECONDS), null);
+    }
+
+    synchronized void onSlowCall() {
+        slowUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
+    }
+
+    synchronized boolean hasRecentSlowCall(long now) {
+        return now - slowUntilNanos < 0;
     }
 
     /** Returns whether the node may get the next call. While the node ramps up, each query uses up part of its share. */

@@ -52,6 +52,9 @@ public final class NodeHealth implements NodeHealthGate {
     /** How long a pending {@code MASTER} call, or a fan-out, waits for a heartbeat that may report overload, before it counts as slow. */
     private static final Duration REPORT_DELAY = Duration.ofSeconds(3);
 
+    /** A longer call needs a comparison to show that its node is fast. */
+    private static final Duration LONG_CALL = Duration.ofSeconds(1);
+
     private static final int MAX_DEPARTURES = 100;
 
     /**
@@ -67,8 +70,9 @@ public final class NodeHealth implements NodeHealthGate {
      * The time after which a call of one task to one node is slow.
      *
      * @param blamesNode false while the node's other calls are normal, so that a slow call is probably due to its arguments
+     * @param normalNanos the time that the task's {@code slowAfter} or another node shows to be normal; 0 without such a comparison
      */
-    private record SlowThreshold(long nanos, boolean blamesNode) {}
+    private record SlowThreshold(long nanos, boolean blamesNode, long normalNanos) {}
 
     private final FailureSettings settings;
     private final NodeBreakers registry;
@@ -80,6 +84,7 @@ public final class NodeHealth implements NodeHealthGate {
     private final Clock clock;
     private final IdleSleep idleSleep;
     private final OverdueTaskAttribution attribution;
+    private final HangingTasks hangingTasks = new HangingTasks();
 
     private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
@@ -94,6 +99,9 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The overloads that delay a call of this node, by incarnation. */
     private volatile Map<String, NodeCondition> overloads = Map.of();
+
+    /** The late calls of each task that hangs on several nodes, by task name. */
+    private volatile Map<String, List<OverdueTask>> hangingCalls = Map.of();
 
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
@@ -235,23 +243,37 @@ public final class NodeHealth implements NodeHealthGate {
                 times.addFinished(tookNanos, succeeded, now);
             }
             times.removeRunning(startNanos);
+            if (succeeded) {
+                hangingTasks.onSuccess(attempt.task().name(), tookNanos, now);
+            } else if (hangingCalls.containsKey(attempt.task().name())) {
+                // The task is the cause, so this outcome says nothing about the node.
+                recordWithoutEvidence();
+                return;
+            }
             long timeout = attempt.task().timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
             long counted = Math.max(0, now - countedSinceNanos);
-            SlowThreshold threshold =
-                    counted > slowAfterNanos ? threshold(now) : new SlowThreshold(slowAfterNanos, true);
+            boolean isLong = tookNanos > LONG_CALL.toNanos();
+            SlowThreshold threshold = isLong || counted > slowAfterNanos
+                    ? threshold(now)
+                    : new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
             HealthSignal signal = HealthSignal.of(outcome, counted, threshold.nanos(), allotted, timeout);
             if (signal == HealthSignal.GOOD) {
                 times.onGoodCall();
+                // A long call without a comparison must not hide a slow node. On a node without slow calls it stays
+                // good, so that it outweighs a few timeouts and can end the probing.
+                if (isLong && counted >= threshold.normalNanos() && breaker.hasRecentSlowCall(now)) {
+                    signal = HealthSignal.NONE;
+                }
             } else if (!threshold.blamesNode() && !(outcome instanceof Outcome.Unknown)) {
                 signal = HealthSignal.NONE;
             }
-            boolean changed = record(signal, counted, threshold.nanos());
+            boolean changed = record(signal, counted, threshold);
             if (outcome instanceof Outcome.Unknown unknown
                     && unknown.timedOut()
                     && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout
                     && timeout >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
-                onLongCallTimeout(breaker, attempt, tookNanos);
+                onLongCallTimeout(breaker, asOverdue(tookNanos));
             } else if (changed) {
                 excludeAndPublish();
             }
@@ -261,8 +283,17 @@ public final class NodeHealth implements NodeHealthGate {
         public void abandon() {
             if (callsInFlight.remove(this)) {
                 times.removeRunning(startNanos);
-                record(HealthSignal.NONE, 0, slowAfterNanos);
+                recordWithoutEvidence();
             }
+        }
+
+        private void recordWithoutEvidence() {
+            record(HealthSignal.NONE, 0, new SlowThreshold(slowAfterNanos, false, 0));
+        }
+
+        OverdueTask asOverdue(long tookNanos) {
+            return new OverdueTask(
+                    attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
         }
 
         void recordIfSlow(SlowThreshold threshold, long now) {
@@ -270,15 +301,15 @@ public final class NodeHealth implements NodeHealthGate {
             boolean awaitsReport = task.role() == Role.MASTER || (task.fansOut() && task.slowAfterIsSet());
             long delay = awaitsReport ? REPORT_DELAY.toNanos() : 0;
             if (now - countedSinceNanos - delay > threshold.nanos() && threshold.blamesNode()) {
-                record(HealthSignal.BAD, now - countedSinceNanos, threshold.nanos());
+                record(HealthSignal.BAD, now - countedSinceNanos, threshold);
             }
         }
 
         /** Compares the node with the best other one. Each estimate errs in favour of the node. */
         SlowThreshold threshold(long now) {
             TaskDefinition task = attempt.task();
-            if (task.slowAfterIsSet()) {
-                return new SlowThreshold(slowAfterNanos, true);
+            if (task.slowAfterIsSet() && !task.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+                return new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
             }
             OptionalDouble best = EligibleNodes.all(view.get(), task)
                     .filter(other -> !other.isSameProcessAs(breaker.node()) && task.role() != Role.MASTER)
@@ -288,19 +319,23 @@ public final class NodeHealth implements NodeHealthGate {
                     .min();
             if (best.isEmpty()) {
                 return new SlowThreshold(
-                        task.hasChoiceOfNodes() ? task.slowAfterAlone().toNanos() : Long.MAX_VALUE, true);
+                        task.hasChoiceOfNodes() ? task.slowAfterAlone().toNanos() : Long.MAX_VALUE, true, 0);
             }
             long tolerated = (long) (2 * best.getAsDouble());
-            return new SlowThreshold(Math.max(slowAfterNanos, tolerated), times.isSteadilySlowerThan(tolerated, now));
+            return new SlowThreshold(
+                    Math.max(slowAfterNanos, tolerated), times.isSteadilySlowerThan(tolerated, now), tolerated);
         }
 
         /** Records the call at most once, and returns whether the state of the node changed. */
-        private synchronized boolean record(HealthSignal signal, long tookNanos, long thresholdNanos) {
+        private synchronized boolean record(HealthSignal signal, long tookNanos, SlowThreshold threshold) {
             if (recorded) {
                 return false;
             }
             recorded = true;
-            return breaker.record(generation, signal, tookNanos, thresholdNanos);
+            if (signal == HealthSignal.BAD && threshold.normalNanos() > 0 && tookNanos > threshold.nanos()) {
+                breaker.onSlowCall();
+            }
+            return breaker.record(generation, signal, tookNanos, threshold.nanos());
         }
     }
 
@@ -313,6 +348,7 @@ public final class NodeHealth implements NodeHealthGate {
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         checkCalls(latest, now);
+        findHangingCalls(now);
         applyReports(latest, now);
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
@@ -348,6 +384,21 @@ public final class NodeHealth implements NodeHealthGate {
             }
         }
         overloads = found;
+    }
+
+    /** Updates {@link #hangingCalls}. Leaves out {@code MASTER} tasks, which the {@link MasterTaskWatch} checks. */
+    private void findHangingCalls(long now) {
+        Map<String, List<OverdueTask>> late = new HashMap<>();
+        for (TrackedCall call : callsInFlight) {
+            TaskDefinition task = call.attempt.task();
+            long counted = now - call.countedSinceNanos;
+            if (counted > Math.max(HangingTasks.PATIENCE.toNanos(), call.slowAfterNanos)
+                    && task.role() != Role.MASTER) {
+                late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
+            }
+        }
+        late.entrySet().removeIf(calls -> !hangingTasks.hangs(calls.getKey(), calls.getValue(), now));
+        hangingCalls = late;
     }
 
     /** Ignores the last report of an unreachable node, which may have frozen since. */
@@ -413,7 +464,7 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
     private void applyReports(Map<String, HealthReport> byIncarnation, long now) {
-        updateAttribution(List.of(), byIncarnation.values(), now);
+        updateAttribution(hangingCalls.values().stream().flatMap(List::stream).toList(), byIncarnation.values(), now);
         for (NodeBreaker breaker : breakers.values()) {
             HealthReport report = byIncarnation.get(breaker.node().incarnation());
             String reason = report == null ? null : suspectReason(report);
@@ -450,9 +501,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     /** Quarantines the node, unless the task is the cause. Long calls are too rare to fill the window of a circuit breaker. */
-    private synchronized void onLongCallTimeout(NodeBreaker breaker, Attempt attempt, long tookNanos) {
-        OverdueTask overdue = new OverdueTask(
-                attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
+    private synchronized void onLongCallTimeout(NodeBreaker breaker, OverdueTask overdue) {
         updateAttribution(List.of(overdue), reports.get(), nanoTime.getAsLong());
         if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
             breaker.quarantine(describe(overdue));

@@ -1,7 +1,7 @@
 package org.hatask.internal.health;
 
 /**
- * A task that has not finished within its timeout.
+ * A task that has not finished within its timeout, or that {@linkplain HangingTasks hangs} on several nodes.
  *
  * @param task the name of the task
  * @param taskId the id of the execution

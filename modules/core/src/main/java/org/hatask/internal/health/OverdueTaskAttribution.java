@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the node or the task is responsible when a task is overdue, which means that it still runs after its
- * timeout. Without this distinction, one faulty task would take every node out of use in turn.
+ * timeout, or {@linkplain HangingTasks hangs} on several nodes. Without this distinction, one faulty task would take every node out of use in turn.
  *
  * <p>If a task is overdue on one node, that node is responsible. If the task is also overdue on a second node, the task
  * is reported as sick, and only the first node stays responsible. The history is kept for a while after the task has

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * A task that has run past its timeout on several nodes, so the cause is the task and not the nodes.
+ * A task that hangs, or has run past its timeout, on several nodes, so the cause is the task and not the nodes.
  *
  * @param task the name of the task
  * @param nodes the ids of the nodes, in order of detection

@@ -191,12 +191,12 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
         }
     }
 
-    /** Logs that a task has run past its timeout on several nodes. */
+    /** Logs that a task hangs, or has run past its timeout, on several nodes. */
     public void sickTaskDetected(SickTask task) {
         log.warn(
                 "Task {} is overdue on nodes {} of cluster '{}'. The task is the likely cause, so no further node is "
                         + "excluded from calls because of this task."
-                        + " Find out why the task runs past its timeout and ignores the interrupt",
+                        + " Take a thread dump, and check the services and locks that the task waits for",
                 task.task(),
                 task.nodes(),
                 clusterName);

@@ -13,8 +13,11 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.function.ToIntFunction;
 import org.hatask.HaTask;
+import org.hatask.Limit;
 import org.hatask.Role;
+import org.hatask.TaskKey;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
@@ -36,6 +39,15 @@ class SlowerThanElsewhereTest {
 
         @HaTask(role = Role.MASTER)
         public void master() {}
+
+        @HaTask(role = Role.WORKER)
+        public void worker() {}
+
+        @HaTask(role = Role.MASTER, limit = @Limit(ordered = true))
+        public void ordered(@TaskKey String key) {}
+
+        @HaTask(timeout = "5m")
+        public void patient() {}
     }
 
     private record RunningCall(AttemptPermit permit, long end) {}
@@ -45,6 +57,10 @@ class SlowerThanElsewhereTest {
     private TaskDefinition task = Tasks.of(Desk.class, "any");
 
     private void start(int calls, String node, int millis) {
+        start(calls, task, node, millis);
+    }
+
+    private void start(int calls, TaskDefinition task, String node, int millis) {
         for (int i = 0; i < calls; i++) {
             running.add(new RunningCall(fixture.startAttempt(node, task), fixture.nanos + millis * 1_000_000L));
         }
@@ -77,6 +93,7 @@ class SlowerThanElsewhereTest {
         passSeconds(180);
 
         assertThat(fixture.changes).isEmpty();
+        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @ParameterizedTest
@@ -183,6 +200,126 @@ class SlowerThanElsewhereTest {
         passSeconds(60);
 
         assertThat(fixture.changes).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"master", "worker", "ordered", "patient"})
+    void longCallsWithoutAComparisonDoNotHideASlowNode(String method) {
+        TaskDefinition onlyOnN2 = Tasks.of(Desk.class, method);
+
+        for (int second = 0; second < 115; second++) {
+            int millisOnN2 = second < 60 ? 100 : 3000;
+            start(1, onlyOnN2, "n2", millisOnN2);
+            load(1, node -> node.equals("n2") ? millisOnN2 : 100);
+        }
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK");
+    }
+
+    @Test
+    void longCallsWithoutAComparisonOutweighAFewTimeouts() {
+        task = Tasks.of(Desk.class, "master");
+
+        for (int second = 0; second < 90; second++) {
+            start(3, "n1", 3000);
+            fixture.call("n1", task, Duration.ZERO, HealthFixture.TIMED_OUT);
+            passSeconds(second == 0 ? 4 : 1);
+        }
+
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void aSlowNodeThatGetsOnlyLongMasterCallsStillReturns() {
+        load(15, node -> node.equals("n2") ? 3000 : 100);
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
+
+        for (int second = 0; second < 120; second++) {
+            Attempt attempt = fixture.attempt(Tasks.of(Desk.class, "master"));
+            AttemptPermit permit = fixture.health.startAttempt(fixture.node("n2"), attempt, true, fixture.nanos);
+            running.add(new RunningCall(permit, fixture.nanos + 3_000_000_000L));
+            passSeconds(1);
+        }
+
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+    }
+
+    @Test
+    void aTaskThatHangsOnAllNodesIsSickUntilItRecovers() {
+        load(60, node -> 100);
+
+        load(70, node -> HANG_MILLIS);
+        assertThat(fixture.health.sickTasks())
+                .singleElement()
+                .satisfies(sick -> assertThat(sick.nodes()).containsExactlyInAnyOrder("n1", "n2"));
+
+        load(65, node -> 100);
+        assertThat(fixture.health.sickTasks()).isEmpty();
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void theNodeThatGetsMostCallsOfAHangingTaskIsNotSick() {
+        load(60, node -> 100);
+
+        start(1, "n1", HANG_MILLIS);
+        start(12, "n2", HANG_MILLIS);
+        passSeconds(70);
+
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void theTimeoutsOfATaskThatHangsOnAllNodesMakeNoNodeSick() {
+        load(60, node -> 100);
+        load(30, node -> 2 * HANG_MILLIS);
+        passSeconds(600);
+
+        for (RunningCall call : running) {
+            call.permit().complete(HealthFixture.TIMED_OUT, fixture.nanos);
+        }
+
+        assertThat(fixture.sickTasks).hasSize(1);
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void aTaskWhoseSlotsAllHangIsSickAlthoughItsCallsWaitedForAThreadAtFirst() {
+        load(60, node -> 100);
+        for (String node : List.of("n1", "n2")) {
+            fixture.reports.put(node, new HealthReport(node, node + "-a", null, List.of(), List.of(task.name())));
+        }
+        load(30, node -> HANG_MILLIS);
+        // From now on, the nodes report no overload and refuse further calls.
+        fixture.reports.clear();
+        assertThat(fixture.sickTasks).isEmpty();
+
+        passSeconds(65);
+
+        assertThat(fixture.sickTasks).hasSize(1);
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"100, 2, 200000", "100, 20, 55000", "40000, 20, 110000"})
+    void aFewVeryLongCallsOrManyLongOnesMakeNoTaskSick(int usualMillis, int seconds, int longMillis) {
+        load(10, node -> usualMillis);
+        passSeconds(60);
+
+        load(seconds, node -> longMillis);
+        passSeconds(210);
+
+        assertThat(fixture.sickTasks).isEmpty();
+    }
+
+    @Test
+    void aTaskThatKeepsSucceedingIsNotSick() {
+        for (int round = 0; round < 20; round++) {
+            load(9, node -> 100);
+            load(1, node -> HANG_MILLIS);
+        }
+
+        assertThat(fixture.sickTasks).isEmpty();
     }
 
     /** The bad calls alone need 48s to fill four fifths of the window. */

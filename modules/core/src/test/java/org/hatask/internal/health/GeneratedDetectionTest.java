@@ -1,0 +1,198 @@
+package org.hatask.internal.health;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.Random;
+import java.util.function.ToDoubleBiFunction;
+import java.util.stream.LongStream;
+import org.hatask.HaTask;
+import org.hatask.Limit;
+import org.hatask.Role;
+import org.hatask.TaskKey;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * Sends generated mixes of roles and durations through the failure detection, in simulated time and with the default settings. Node n1 is
+ * the master. {@link #canJudge} states for which mixes a bad node must be found. {@code -Ddetection.seeds=1000} tries more mixes.
+ */
+class GeneratedDetectionTest {
+
+    private static final int TICK_MILLIS = 250;
+    private static final int HANG_FACTOR = 100_000;
+
+    @SuppressWarnings("unused")
+    static class Desk {
+
+        @HaTask
+        public void any() {}
+
+        @HaTask
+        public void other() {}
+
+        @HaTask(role = Role.WORKER)
+        public void worker() {}
+
+        @HaTask(role = Role.MASTER)
+        public void master() {}
+
+        @HaTask(role = Role.MASTER, limit = @Limit(ordered = true))
+        public void ordered(@TaskKey String key) {}
+
+        /** Is called on one node only, as with {@code requires} or a single key of {@code consistent-hash}. */
+        @HaTask
+        public void pinned() {}
+    }
+
+    /** The calls of one task. Each call takes between {@code millis} and three times as long. */
+    private record Load(TaskDefinition task, List<String> nodes, int millis, double callsPerSecondAndNode) {
+
+        @Override
+        public String toString() {
+            return "%s on %s: %d ms, %s/s".formatted(task.name(), nodes, millis, callsPerSecondAndNode);
+        }
+    }
+
+    private record RunningCall(AttemptPermit permit, long end) {}
+
+    private final Queue<RunningCall> running = new PriorityQueue<>(Comparator.comparingLong(RunningCall::end));
+    private final List<Load> mix = new ArrayList<>();
+    private HealthFixture fixture;
+    private Random random;
+
+    static LongStream seeds() {
+        return LongStream.range(0, Long.getLong("detection.seeds", 20));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNodeThatBecomesTenTimesSlowerIsFoundAndNoOther(long seed) {
+        checkBadNode(seed, 10);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNodeThatHangsIsFoundAndNoOther(long seed) {
+        checkBadNode(seed, HANG_FACTOR);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aTaskThatHangsOnAllNodesIsFoundAndNoNode(long seed) {
+        startHealthyMix(seed);
+        Load hanging = mix.get(0);
+
+        run(120, (load, node) -> load.equals(hanging) ? HANG_FACTOR : 1);
+
+        assertThat(fixture.health.sickTasks())
+                .as("%s", mix)
+                .extracting(SickTask::task)
+                .containsExactly(hanging.task().name());
+        assertThat(fixture.changes).as("%s", mix).isEmpty();
+    }
+
+    private void checkBadNode(long seed, int factor) {
+        startHealthyMix(seed);
+        String bad = oneOf(ids());
+
+        run(120, (load, node) -> node.equals(bad) ? factor : 1);
+
+        assertThat(fixture.changes).as("%s in %s", bad, mix).allMatch(change -> change.startsWith(bad));
+        assertThat(fixture.sickTasks).as("%s in %s", bad, mix).isEmpty();
+        if (canJudge(bad, factor)) {
+            assertThat(fixture.changes).as("%s in %s", bad, mix).startsWith(bad + " UP -> SICK");
+        }
+    }
+
+    /**
+     * Returns whether the bad node gets enough calls that take more than a second and also run on other nodes. The calls that stay below a
+     * second count for the node, and a fifth of them hides the others. The limit here is a tenth, because calls arrive at random.
+     */
+    private boolean canJudge(String bad, int factor) {
+        double slow = 0;
+        double quick = 0;
+        for (Load load : mix) {
+            if (!load.nodes().contains(bad)) {
+                continue;
+            }
+            if ((long) load.millis() * factor <= 1000) {
+                quick += load.callsPerSecondAndNode();
+            } else if (load.nodes().size() > 1) {
+                slow += load.callsPerSecondAndNode();
+            }
+        }
+        return slow > 9 * quick;
+    }
+
+    private void startHealthyMix(long seed) {
+        random = new Random(new Random(seed).nextLong());
+        fixture = new HealthFixture(2 + random.nextInt(3));
+        List<String> all = ids();
+        addLoad("any", all, 1);
+        addLoad("other", all, 0.3);
+        addLoad("worker", all.subList(1, all.size()), 0.5);
+        addLoad("master", List.of("n1"), 0.7);
+        addLoad("ordered", List.of("n1"), 0.3);
+        addLoad("pinned", List.of(oneOf(all)), 0.3);
+
+        run(70, (load, node) -> 1);
+
+        assertThat(fixture.changes).as("%s", mix).isEmpty();
+        assertThat(fixture.sickTasks).as("%s", mix).isEmpty();
+    }
+
+    private void addLoad(String method, List<String> nodes, double chance) {
+        if (random.nextDouble() < chance) {
+            int millis = oneOf(List.of(20, 120, 120, 300, 800, 2000));
+            mix.add(new Load(Tasks.of(Desk.class, method), nodes, millis, oneOf(List.of(0.5, 1.0, 3.0))));
+        }
+    }
+
+    /** @param factor returns how many times longer than usual the calls of a load take on a node */
+    private void run(int seconds, ToDoubleBiFunction<Load, String> factor) {
+        for (int tick = 0; tick < seconds * 1000 / TICK_MILLIS; tick++) {
+            for (Load load : mix) {
+                for (String node : load.nodes()) {
+                    if (random.nextDouble() < load.callsPerSecondAndNode() * TICK_MILLIS / 1000) {
+                        call(
+                                load,
+                                node,
+                                load.millis() * (1 + 2 * random.nextDouble()) * factor.applyAsDouble(load, node));
+                    }
+                }
+            }
+            while (!running.isEmpty() && running.peek().end() <= fixture.nanos + TICK_MILLIS * 1_000_000L) {
+                RunningCall call = running.remove();
+                call.permit().complete(HealthFixture.SUCCEEDED, call.end());
+            }
+            fixture.advance(Duration.ofMillis(TICK_MILLIS));
+        }
+    }
+
+    private void call(Load load, String node, double millis) {
+        boolean hasNoChoice = load.nodes().size() == 1;
+        AttemptPermit permit = fixture.health.startAttempt(
+                fixture.node(node), fixture.attempt(load.task()), hasNoChoice, fixture.nanos);
+        if (permit != null) {
+            running.add(new RunningCall(permit, fixture.nanos + (long) (millis * 1_000_000)));
+        }
+    }
+
+    private List<String> ids() {
+        return fixture.members.stream().map(Node::id).toList();
+    }
+
+    private <T> T oneOf(List<T> values) {
+        return values.get(random.nextInt(values.size()));
+    }
+}
