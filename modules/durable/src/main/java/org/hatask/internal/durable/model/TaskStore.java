@@ -228,7 +228,8 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Returns a checksum for each name that has {@linkplain #failedRuns unresolved failures}, parked tasks or quarantined tasks. The
-     * checksum changes when one of the first such tasks appears, disappears, changes its state or fails again. Polled by every node.
+     * checksum changes when one of the first such tasks appears, disappears, changes its state or fails again, and when the newest
+     * failure does. Polled by every node.
      */
     Map<String, Long> failureChecksums(int atMostPerName);
 

@@ -1,12 +1,15 @@
 package org.hatask.internal.durable.watch;
 
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.ScheduledRun;
+import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 
@@ -62,9 +65,9 @@ public final class FailureCache {
         if (oldestFirst.isEmpty()) {
             return Optional.empty();
         }
-        String newestId = oldestFirst.get(oldestFirst.size() - 1).id();
-        Optional<TaskRecord> newest =
-                store.summaries(List.of(newestId)).stream().findFirst();
+        // The list ends at the cap, so it may lack the newest failure.
+        TaskQuery newestFirst = new TaskQuery(task, Set.of(), null, Instant.EPOCH, null, 1);
+        Optional<TaskRecord> newest = store.list(newestFirst).stream().findFirst();
         String error = newest.map(TaskRecord::lastError).orElse("see the log");
         String schedule =
                 newest.map(TaskRecord::schedule).map(ScheduledRun::scheduleId).orElse(null);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param task the name of the task
  * @param count how many tasks and schedules of this name have an unresolved failure; {@value #CAP} means "at least this many"
  * @param since the time of the oldest failure
- * @param error the message of the newest failure that was counted
+ * @param error the message of the newest failure
  * @param scheduleId the id of the schedule if that failure belongs to a scheduled run; empty for {@code @Scheduled}, and otherwise null
  * @param allowsRetry false for a schedule without a task store
  */

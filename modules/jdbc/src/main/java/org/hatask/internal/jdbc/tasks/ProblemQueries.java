@@ -23,6 +23,9 @@ record ProblemQueries(TaskStoreConnections connections, NameQueries names) {
 
     private static final String CHECKSUM_COLUMNS = "task, id, state, claim_no, failed_at, ended_at";
 
+    private static final String OLDEST = "failed_at";
+    private static final String NEWEST = "failed_at DESC, id DESC";
+
     /** With equal bounds in a BETWEEN, MariaDB would sort the whole group. */
     private static final Sql UNREADABLE =
             new Sql(d -> d.first(":atMost", """
@@ -48,9 +51,10 @@ record ProblemQueries(TaskStoreConnections connections, NameQueries names) {
 
     private String checksum(String task, int atMost) {
         String problems = orHalting(
-                oldestFailures(CHECKSUM_COLUMNS, task, atMost), rows -> newest(CHECKSUM_COLUMNS, rows, task, atMost));
-        return "SELECT task, SUM(%s) AS total FROM (%s) r GROUP BY task"
-                .formatted(connections.dialect().hash("CONCAT_WS('/', " + CHECKSUM_COLUMNS + ")"), problems);
+                failures(CHECKSUM_COLUMNS, task, OLDEST, atMost), rows -> newest(CHECKSUM_COLUMNS, rows, task, atMost));
+        String hash = connections.dialect().hash("CONCAT_WS('/', " + CHECKSUM_COLUMNS + ")");
+        return "SELECT task, SUM(%s) AS total FROM (%s UNION ALL (%s)) r GROUP BY task"
+                .formatted(hash, problems, failures(CHECKSUM_COLUMNS, task, NEWEST, 1));
     }
 
     /** Joins a query of the unresolved failures with a query of each state that can halt a key without such a failure. */
@@ -62,12 +66,12 @@ record ProblemQueries(TaskStoreConnections connections, NameQueries names) {
                         ofState.apply(StateRows.inTasks(TaskRows.QUARANTINED)));
     }
 
-    private String oldestFailures(String columns, String task, Object atMost) {
+    private String failures(String columns, String task, String order, Object atMost) {
         return connections.dialect().first(atMost, """
                 SELECT %s FROM {tasks} {index task_failed}
                 WHERE cluster = {cluster} AND {unresolved} AND task = %s
-                ORDER BY {fixed cluster, unresolved, task} failed_at
-                """.formatted(columns, task));
+                ORDER BY {fixed cluster, unresolved, task} %s
+                """.formatted(columns, task, order));
     }
 
     private String newest(String columns, StateRows rows, String task, Object atMost) {
@@ -80,7 +84,7 @@ record ProblemQueries(TaskStoreConnections connections, NameQueries names) {
 
     List<FailedRun> failedRuns(String task, int atMost) {
         return connections.query(
-                oldestFailures("id, failed_at", ":task", ":atMost"),
+                failures("id, failed_at", ":task", OLDEST, ":atMost"),
                 Map.of("task", task, "atMost", atMost),
                 row -> new FailedRun(task, row.getString("id"), QueueQueries.notBefore1970(row, "failed_at")));
     }

@@ -7,6 +7,7 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.cancel;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.dismissed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.expired;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.failed;
+import static org.hatask.internal.jdbc.tasks.SampleRecords.failedForGood;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.interrupted;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.lost;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
@@ -58,6 +59,8 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.WaitingTasks;
+import org.hatask.internal.durable.watch.FailureCache;
+import org.hatask.internal.durable.watch.TaskFailures;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -1114,6 +1117,28 @@ public abstract class TaskStoreConformanceTest {
                 .containsEntry("zip", checksums.get("zip"))
                 .doesNotContainEntry("mail", checksums.get("mail"));
         assertThat(store.prune(store.now(), 10)).isEqualTo(2);
+    }
+
+    @Test
+    void theStatusQuotesTheNewestFailureBeyondTheCapAndKeepsTheTimeOfTheOldest() {
+        Instant start = store.now().minusSeconds(60);
+        Instant oldest = failAt("mail", start).failedAt();
+        List<TaskRecord> old = store.submit(Stream.generate(() -> task("mail").build(store))
+                .limit(TaskFailures.CAP)
+                .toList());
+        TestWrites.writeAll(
+                store,
+                old.stream().map(task -> expired(task, start.plusSeconds(1))).toList());
+        FailureCache cache = new FailureCache();
+        cache.refresh(store, List.of());
+
+        change(failedForGood(
+                submit(task("mail").build(store)).claimedBy(new Lease("w.1", "n1"), store.now(), 0, NodeLoss.RERUN),
+                start.plusSeconds(2)));
+        cache.refresh(store, List.of());
+
+        assertThat(cache.failures())
+                .containsExactly(new TaskFailures("mail", TaskFailures.CAP, oldest, "no", null, true));
     }
 
     @Test
