@@ -143,6 +143,11 @@ public final class ZooKeeperStore extends AbstractCoordinationStore implements C
     }
 
     @Override
+    public boolean isDevelopmentServer() {
+        return settings.login() != null;
+    }
+
+    @Override
     public Loop loop() {
         return loop;
     }

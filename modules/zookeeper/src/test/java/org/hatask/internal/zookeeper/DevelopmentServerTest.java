@@ -22,7 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @Timeout(180)
 class DevelopmentServerTest {
@@ -66,6 +69,22 @@ class DevelopmentServerTest {
         await().atMost(LONG).until(() -> n1.state.view().isJoined());
         assertThat(n1.handle().getSessionId()).isEqualTo(session);
         assertThat(n1.epoch()).isEqualTo(1);
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void theWarningOfALostLeaseNamesTheSettingForBreakpoints(CapturedOutput output) {
+        DevelopmentServer server = open(new DevelopmentServer(FreePorts.one(), directory, TestNode.TICK, LOGIN));
+        server.start();
+        TestNode n1 = open(new TestNode(
+                        TestNode.node("n1", 1, true), server.connectString(), null, LOGIN, TestNode.SESSION))
+                .start();
+        await().atMost(LONG).until(n1::isMaster);
+
+        server.close();
+
+        await().atMost(LONG).untilAsserted(() -> assertThat(output).contains("is no longer master"));
+        assertThat(output).contains("To stop at breakpoints, set ha.standalone=true");
     }
 
     @Test

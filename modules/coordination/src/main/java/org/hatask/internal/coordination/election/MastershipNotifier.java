@@ -44,11 +44,12 @@ final class MastershipNotifier {
                 notifyLost(LeaseRenewer.EXPIRED); // First, because an appender may block.
                 log.warn(
                         "[{}] Node {} is no longer master of epoch {}: {}. Its MASTER tasks are stopped."
-                                + " If this process pauses, lacks CPU time or has a slow store, raise ha.coordination.session-timeout",
+                                + " If this process pauses, lacks CPU time or has a slow store, raise ha.coordination.session-timeout{}",
                         store.cluster(),
                         state.view().self().id(),
                         term.epoch(),
-                        LeaseRenewer.EXPIRED);
+                        LeaseRenewer.EXPIRED,
+                        store.isDevelopmentServer() ? ". To stop at breakpoints, set ha.standalone=true instead" : "");
             });
         }
     }

@@ -423,6 +423,11 @@ public final class DeclarationGate extends AbstractCoordinationStore {
     }
 
     @Override
+    public boolean isDevelopmentServer() {
+        return store.isDevelopmentServer();
+    }
+
+    @Override
     public Loop loop() {
         return store.loop();
     }

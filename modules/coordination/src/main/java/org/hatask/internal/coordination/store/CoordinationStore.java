@@ -21,6 +21,11 @@ public interface CoordinationStore {
     /** Returns the name of the store for messages, such as {@code ZooKeeper}. */
     String name();
 
+    /** Returns whether the store is the embedded server that the nodes of one machine share. */
+    default boolean isDevelopmentServer() {
+        return false;
+    }
+
     /** Returns the cluster name, for the log. */
     default String cluster() {
         return paths().cluster();
