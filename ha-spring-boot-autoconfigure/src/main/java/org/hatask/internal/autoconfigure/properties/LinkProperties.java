@@ -35,7 +35,7 @@ public record LinkProperties(
         @Nullable Integer port,
         @Nullable Integer announcedPort,
         @DefaultValue("1s") Duration heartbeatInterval,
-        @DefaultValue("2s") Duration connectTimeout,
+        @DefaultValue("3s") Duration connectTimeout,
         @DefaultValue("16MB") DataSize maxMessageSize,
         @DefaultValue LinkSsl ssl)
         implements LinkPort.PortSettings {
