@@ -30,6 +30,7 @@ import org.springframework.core.env.PropertySource;
  *       /actuator/ha} is exposed next to {@code /actuator/health}; see {@code EndpointExposure}.
  *   <li>Resilience4j's endpoint is read-only, unless the application configures that library or names the endpoint.
  *   <li>If the node uses ZooKeeper, that library logs only errors.
+ *   <li>On a standalone node, the start of a {@code @MasterOnly} bean has time for a breakpoint.
  *   <li>A {@code @SpringBootTest} does not join a cluster.
  * </ul>
  */
@@ -40,6 +41,7 @@ public final class HaDefaults implements ApplicationListener<ApplicationEnvironm
 
     private static final String EXPOSURE_PROPERTY = "management.endpoints.web.exposure.include";
     private static final String STANDALONE_PROPERTY = "ha.standalone";
+    private static final String START_TIMEOUT_PROPERTY = "ha.master-only.start-timeout";
     private static final String SOURCE_NAME = "ha-defaults";
 
     /**
@@ -80,6 +82,9 @@ public final class HaDefaults implements ApplicationListener<ApplicationEnvironm
         }
         if (!isSet(environment, EXPOSURE_PROPERTY) && isForDevelopment(environment)) {
             defaults.put(EXPOSURE_PROPERTY, "health,ha");
+        }
+        if (!isSet(environment, START_TIMEOUT_PROPERTY) && isStandalone(environment)) {
+            defaults.put(START_TIMEOUT_PROPERTY, "10m");
         }
         if (!hasProperties(environment, "resilience4j") && !exposes(environment, "circuitbreakers")) {
             makeReadOnly(environment, defaults, "circuitbreakers");

@@ -356,6 +356,10 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return health;
     }
 
+    public boolean isStandalone() {
+        return settings.standalone();
+    }
+
     public Verdict verdict() {
         return verdict;
     }

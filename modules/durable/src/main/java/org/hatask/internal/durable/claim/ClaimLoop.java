@@ -78,6 +78,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     private final ClaimReconciler reconciler;
     private final TaskRegistry registry;
     private final Node self;
+    private final boolean standalone;
     private final ClusterLimits limits;
     private final List<TaskFeature> features;
     private final BackgroundJobs jobs;
@@ -114,6 +115,7 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         this.nanoTime = nanoTime;
         registry = dependencies.registry().get();
         self = dependencies.cluster().view().self();
+        standalone = dependencies.standalone();
         signals = new TaskSignals(dependencies.cluster()::view, dependencies.links(), this::schedule, nanoTime);
         lease = new WorkerLease(store, storeMonitor, self, settings.lease(), nanoTime, this::onLeaseChanged);
         Predicate<String> mayUseExtraSlot =
@@ -342,14 +344,16 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     /**
      * Handles the tasks whose lease may have expired. Waiting tasks are released, and tasks that need the lease are interrupted. The others
      * outlast a store outage, and are interrupted only when it is certain that they, or the next run of their schedule, will start elsewhere.
+     *
+     * <p>A standalone node waits for that certainty with every task, because a debugger may have stopped the process.
      */
     private void stopTasksWithoutLease() {
         claimedTasks.finishWaiting(claimed -> !lease.isHeldBy(claimed.worker())).forEach(runner::release);
         for (ClaimedTask claimed : claimedTasks.all()) {
             TaskRecord record = claimed.record();
-            if (claimed.needsLease()
-                    ? !lease.isHeldBy(claimed.worker())
-                    : lease.hasEnded(claimed.worker()) && (record.rerunsOnNodeLoss() || record.isExclusive())) {
+            if (lease.hasEnded(claimed.worker())
+                    ? claimed.needsLease() || record.rerunsOnNodeLoss() || record.isExclusive()
+                    : claimed.needsLease() && !standalone && !lease.isHeldBy(claimed.worker())) {
                 runner.interrupt(claimed, "the worker lease of this node could not be renewed");
             }
         }

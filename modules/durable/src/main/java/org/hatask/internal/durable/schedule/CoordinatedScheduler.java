@@ -120,7 +120,8 @@ public final class CoordinatedScheduler implements AutoCloseable {
             missedRuns.logSummaryIfDue(start);
             long nanos = System.nanoTime();
             List<CoordinatedRecords.Snapshot> read = records.read(tasksToRead(nextRound));
-            if (!read.isEmpty()) {
+            // A standalone node keeps the records in memory. Its request fails only if the process was paused.
+            if (!read.isEmpty() || dependencies.standalone()) {
                 lastContactNanos = nanos;
             } else if (System.nanoTime() - lastContactNanos
                     > dependencies.coordination().sessionTimeout().toNanos()) {

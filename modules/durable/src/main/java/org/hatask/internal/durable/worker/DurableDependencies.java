@@ -30,6 +30,7 @@ import org.hatask.internal.node.Engine;
  * @param isScheduleEnabled whether this node declares the schedule of a {@code @Scheduled} task
  * @param callbacks runs the application's callbacks on result futures
  * @param events publishes application events
+ * @param standalone whether this node is a cluster of its own ({@code ha.standalone=true})
  * @param storeAdvice the sentences that tell the user how to add a task store to this application
  */
 public record DurableDependencies(
@@ -45,6 +46,7 @@ public record DurableDependencies(
         Predicate<TaskDefinition> isScheduleEnabled,
         Executor callbacks,
         Consumer<Object> events,
+        boolean standalone,
         String storeAdvice) {
 
     public DurableDependencies(Engine engine, String storeAdvice) {
@@ -61,6 +63,7 @@ public record DurableDependencies(
                 engine.registrar()::isScheduleEnabled,
                 engine.callbacks(),
                 engine.cluster().events()::publish,
+                engine.isStandalone(),
                 storeAdvice);
     }
 

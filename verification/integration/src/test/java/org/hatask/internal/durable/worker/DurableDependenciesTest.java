@@ -38,7 +38,7 @@ class DurableDependenciesTest {
         cluster.setMembers(List.of(self, other), OperatorCommands.NONE);
         Verdict verdict = new Verdict(cluster::view, new FakeHealthGate(), () -> now);
         DurableDependencies dependencies = new DurableDependencies(
-                cluster, null, null, null, verdict, null, null, null, null, null, null, null, "");
+                cluster, null, null, null, verdict, null, null, null, null, null, null, null, false, "");
         for (int i = 0; i < 10; i++) {
             verdict.recordRun(task, Outcome.Failed.of(new IOException("disk full")), 0);
         }
