@@ -1,6 +1,7 @@
 package org.hatask.support.zookeeper;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -8,9 +9,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Properties;
 import java.util.function.UnaryOperator;
 import org.hatask.support.process.JavaProcess;
 
@@ -42,18 +44,21 @@ public final class ZooKeeperProcess implements AutoCloseable {
             UnaryOperator<JavaProcess.Builder> jvm) {
         Path dataDirectory = directory.resolve(name);
         this.port = port;
-        List<String> lines = new ArrayList<>(List.of(
-                "dataDir=" + dataDirectory,
-                "clientPort=" + port,
-                "clientPortAddress=127.0.0.1",
-                "tickTime=" + tick.toMillis(),
-                "maxClientCnxns=0",
-                "4lw.commands.whitelist=srvr"));
-        lines.addAll(settings);
+        Properties properties = new Properties();
+        properties.setProperty("dataDir", dataDirectory.toString());
+        properties.setProperty("clientPort", Integer.toString(port));
+        properties.setProperty("clientPortAddress", "127.0.0.1");
+        properties.setProperty("tickTime", Long.toString(tick.toMillis()));
+        properties.setProperty("maxClientCnxns", "0");
+        properties.setProperty("4lw.commands.whitelist", "srvr");
         Path configuration = directory.resolve(name + ".cfg");
         try {
             Files.createDirectories(dataDirectory);
-            Files.write(configuration, lines);
+            // Writing to a stream escapes the backslashes and the non-ASCII letters of the path.
+            try (OutputStream out = Files.newOutputStream(configuration)) {
+                properties.store(out, null);
+            }
+            Files.write(configuration, settings, StandardOpenOption.APPEND);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
