@@ -18,14 +18,21 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A child JVM that can be started, paused, stopped, killed and started again. Uses only the JDK and {@code sh}.
+ * A child JVM that can be started, paused, stopped, killed and started again. The child never outlives this JVM: see
+ * {@link Watchdog}.
  *
- * <p>The child never outlives this JVM. A watchdog shell reads from a pipe that this JVM holds open, and kills the child when
- * the pipe closes. Unlike a shutdown hook, this also works if this JVM gets SIGKILL, and if the child is paused.
+ * <p>Windows has no signals. There, a process cannot be paused, and SIGTERM acts like SIGKILL. Other systems need {@code sh} for
+ * the signals that the JDK cannot send or ignore.
  *
  * <p>Thread-safe. The monitor guards state changes; queries do not block.
  */
 public final class JavaProcess implements AutoCloseable {
+
+    /** Whether this system has POSIX signals, which {@link #pause} needs. */
+    public static final boolean HAS_SIGNALS = !System.getProperty("os.name").startsWith("Windows");
+
+    static final String JAVA =
+            Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
     private static final int TAIL_LINES = 30;
@@ -89,24 +96,12 @@ public final class JavaProcess implements AutoCloseable {
                 builder.redirectOutput(Redirect.appendTo(logFile.toFile()));
             }
             builder.redirectErrorStream(errors == Redirect.PIPE).redirectError(errors);
-            Process started = builder.start();
+            Process started = Watchdog.startChild(builder);
             state = State.RUNNING;
             process = started;
-            signalWhenThisJvmExits(started, "KILL");
         } catch (IOException e) {
             throw new UncheckedIOException("Cannot start " + name, e);
         }
-    }
-
-    /** Starts a watchdog that sends a signal to any child process, not only a JVM, when this JVM has exited. */
-    public static void signalWhenThisJvmExits(Process child, String signal) throws IOException {
-        // Ctrl-C reaches the whole process group, and the watchdog has to survive that signal.
-        String script = "trap '' INT TERM HUP; read _; kill -" + signal + " " + child.pid();
-        Process watchdog = new ProcessBuilder("sh", "-c", script)
-                .redirectErrorStream(true)
-                .redirectOutput(Redirect.DISCARD)
-                .start();
-        child.onExit().thenRun(watchdog::destroyForcibly);
     }
 
     public String name() {
@@ -142,6 +137,9 @@ public final class JavaProcess implements AutoCloseable {
 
     /** Sends SIGSTOP, if the process {@linkplain #isRunning is running}. */
     public synchronized void pause() {
+        if (!HAS_SIGNALS) {
+            throw new UnsupportedOperationException("Cannot pause " + name + ", because Windows has no SIGSTOP");
+        }
         if (isRunning()) {
             state = State.PAUSED;
             signal("STOP");
@@ -400,7 +398,7 @@ public final class JavaProcess implements AutoCloseable {
 
         /**
          * Makes the child ignore SIGINT. A terminal sends that signal to all processes of a command at once, which would prevent this JVM
-         * from stopping its children in order.
+         * from stopping its children in order. On Windows, the child has its own console, which Ctrl-C does not reach.
          */
         public Builder ignoreCtrlC() {
             this.ignoresCtrlC = true;
@@ -426,7 +424,7 @@ public final class JavaProcess implements AutoCloseable {
 
         private List<String> command() {
             List<String> command = new ArrayList<>(launcher);
-            if (ignoresCtrlC) {
+            if (ignoresCtrlC && HAS_SIGNALS) {
                 // exec keeps the pid and the ignored signal, and a JVM installs no handler for an ignored signal.
                 command.addAll(List.of("sh", "-c", "trap '' INT; exec \"$@\"", "sh"));
             }
@@ -437,7 +435,7 @@ public final class JavaProcess implements AutoCloseable {
 
         private List<String> java() {
             List<String> command = new ArrayList<>();
-            command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+            command.add(JAVA);
             // A killed process leaves its temporary files behind, so keep them where the caller cleans up.
             command.add("-Djava.io.tmpdir="
                     + (logFile != null ? logFile.getParent() : System.getProperty("java.io.tmpdir")));

@@ -8,11 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 @EnabledOnOs(OS.LINUX)
 @Extended
@@ -34,6 +36,46 @@ class JavaProcessSignalsTest {
             System.out.println(child.pid());
             new CountDownLatch(1).await();
         }
+    }
+
+    static final class Parent {
+        public static void main(String[] args) throws InterruptedException {
+            System.out.println(jvm(Idle.class).start().pid());
+            new CountDownLatch(1).await();
+        }
+    }
+
+    @Test
+    void withoutAShellAChildStartsAndDiesWhenItsParentIsKilled(@TempDir Path empty) throws IOException {
+        long child;
+        try (JavaProcess parent = jvm(Parent.class)
+                .environment(Map.of("PATH", empty.toString()))
+                .inheritErrors()
+                .start()) {
+            child = Long.parseLong(parent.process().inputReader().readLine());
+            assertThat(hasExited(child)).isFalse();
+        }
+
+        await().atMost(TIMEOUT).until(() -> hasExited(child));
+    }
+
+    @Test
+    void theWatchdogSurvivesASignalToTheWholeProcessGroup() throws IOException {
+        long child;
+        try (JavaProcess parent = jvm(ParentOfPausedChild.class).inheritErrors().start()) {
+            child = Long.parseLong(parent.process().inputReader().readLine());
+            ProcessHandle watchdog = parent.process()
+                    .children()
+                    .filter(each -> each.info().commandLine().orElse("").endsWith(WatchdogMain.class.getName()))
+                    .findFirst()
+                    .orElseThrow();
+
+            watchdog.destroy();
+
+            await().during(Duration.ofMillis(500)).atMost(TIMEOUT).until(watchdog::isAlive);
+        }
+
+        await().atMost(TIMEOUT).until(() -> hasExited(child));
     }
 
     @Test

@@ -50,7 +50,13 @@ final class ProcessCommands {
     private void execute(String action, JavaProcess process) {
         switch (action) {
             case "kill" -> process.kill();
-            case "pause" -> process.pause();
+            case "pause" -> {
+                if (JavaProcess.HAS_SIGNALS) {
+                    process.pause();
+                } else {
+                    print(process.name() + " keeps running, because Windows cannot pause a process. Use kill instead.");
+                }
+            }
             case "resume" -> process.resume();
             case "stop" -> process.terminate();
             case "break" -> cluster.node(process.name()).breakDisk();

@@ -49,6 +49,7 @@ class ClusterUpIT {
             List<ProcessHandle> children = up.process()
                     .descendants()
                     .filter(child -> child.info().command().orElse("").endsWith("java"))
+                    .filter(child -> !child.info().commandLine().orElse("").endsWith("WatchdogMain"))
                     .toList();
             assertThat(children).as("three nodes, ZooKeeper and a database").hasSize(Ports.NODES + 2);
             assertThat(run).isDirectory();
