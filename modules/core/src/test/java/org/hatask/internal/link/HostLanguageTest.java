@@ -85,9 +85,10 @@ class HostLanguageTest {
         public static void main(String[] args) {
             int port = FreePorts.one();
             System.out.println("The JDK reports " + catchThrowable(() -> new Socket("127.0.0.1", port).close()));
-            System.out.println("closed port: " + dial("127.0.0.1:" + port));
             // TCP has no route to a multicast address.
             System.out.println("unreachable network: " + dial("224.0.0.1:" + port));
+            // The first dial has loaded the classes. On a slow machine, that would make this refusal too late.
+            System.out.println("closed port: " + dial("127.0.0.1:" + port));
         }
     }
 
