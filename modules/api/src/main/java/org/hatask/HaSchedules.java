@@ -35,7 +35,7 @@ public interface HaSchedules {
      * @param task the name of a task with {@link Delivery#DURABLE}
      * @param id 1 to 150 characters, unique among the schedules of the task
      * @param timing determines the scheduled times
-     * @param arguments the arguments of the method, the same for every run
+     * @param arguments the arguments of the method, also for a stored run that has not started, unless its time lies before the start
      * @return the schedule after the change
      * @throws IllegalArgumentException if this node has no such durable task, the arguments do not match its parameters, the id or
      *     the cron expression is invalid, the interval or period exceeds 1000 years, the task's limit is ordered, or its method security

@@ -202,14 +202,21 @@ public record Schedule(
 
     /** Returns whether the current run waits although the schedule has changed, so that the run must be cancelled without being counted. */
     boolean isOutdated(TaskRecord task) {
-        boolean isSuperseded = !isForNextTime(task) || (task.attempt() == 0 && forbidsStartOf(task));
+        boolean isSuperseded = !isForNextTime(task) || (task.attempt() == 0 && forbidsStartOf(task) && !isBeforeStart(task));
         boolean hasStopped = identity.isDeclared() ? !isActive() : isEndedByRemoval(task);
         return task.isWaiting() && (hasStopped || (hasRun(RunKind.PLANNED) && isSuperseded));
     }
 
     /** Returns whether a pause or new arguments deny a planned run its first attempt. */
     boolean forbidsStartOf(TaskRecord task) {
-        return paused || !task.arguments().equals(template.arguments());
+        return paused || (!isBeforeStart(task) && !task.arguments().equals(template.arguments()));
+    }
+
+    /** Returns whether a put has moved the start beyond a stored run. Only that run still has its arguments, so it is never replaced. */
+    boolean isBeforeStart(TaskRecord task) {
+        // The application's database may have rounded the same start into the next millisecond.
+        Instant time = RunHistory.scheduledFor(task).plusMillis(1);
+        return timetable.timings().stream().map(Timing::start).anyMatch(start -> start != null && time.isBefore(start));
     }
 
     /**

@@ -47,6 +47,9 @@ final class Scheduler {
     /** How far a poll looks ahead after an empty page, so that no schedule becomes due while the polls sleep. */
     private static final Duration LOOK_AHEAD = Job.SLEEP_INTERVAL.plus(POLL_INTERVAL);
 
+    /** Not a whole minute, or each check could fall into a run of a schedule that runs every minute. */
+    private static final int MAX_SECONDS_BETWEEN_CHECKS = 53;
+
     private static final int PAGE_SIZE = 100;
 
     final MissedRuns missedRuns;
@@ -343,6 +346,12 @@ final class Scheduler {
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
         boolean startsNextTime = schedule.isForNextTime(run) && run.attempt() == 1;
+        boolean waitsForResume = startsNextTime && schedule.paused() && schedule.isBeforeStart(run);
+        if (waitsForResume || (!isCurrent && schedule.run() != null)) {
+            // The pause or the other run can last for days, so the interval doubles with each claim that has started no attempt.
+            long seconds = (long) Math.min(Math.pow(2, (double) (run.claimNo() - run.attempt())), MAX_SECONDS_BETWEEN_CHECKS);
+            return record -> Transitions.release(record, now.plusSeconds(seconds));
+        }
         if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))
                 || (startsNextTime && schedule.forbidsStartOf(run))) {
             return record -> Transitions.release(record, now.plus(POLL_INTERVAL));
@@ -351,10 +360,9 @@ final class Scheduler {
         return skips ? record -> Transitions.skipRun(record, now) : null;
     }
 
-    /** Makes a run that an operator has retried the current run, unless the schedule has another one. */
+    /** Makes a run that an operator has retried the current run of a schedule that has none. */
     private boolean adopt(Schedule schedule, TaskRecord run) {
-        return schedule.run() == null
-                && store.update(schedule.withRun(new Schedule.CurrentRun(run.id(), Schedule.RunKind.EXTRA)));
+        return store.update(schedule.withRun(new Schedule.CurrentRun(run.id(), Schedule.RunKind.EXTRA)));
     }
 
     private boolean checkMissed(Schedule schedule, TaskRecord run, Instant now) {

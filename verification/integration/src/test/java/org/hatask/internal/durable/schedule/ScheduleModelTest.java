@@ -11,8 +11,10 @@ import java.time.Period;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
@@ -61,6 +63,10 @@ class ScheduleModelTest {
             return Stream.iterate(start, time -> time <= Math.min(end, hour), time -> time + period);
         }
 
+        String arguments() {
+            return List.of(start, period).toString();
+        }
+
         Timing timing() {
             Timing endless = period % 24 == 0
                     ? Timing.every(Period.ofDays(period / 24), at(start).atZone(ZoneOffset.UTC))
@@ -74,6 +80,9 @@ class ScheduleModelTest {
 
         /** The times that have passed, and whose run has not finished. */
         final NavigableSet<Integer> owed = new TreeSet<>();
+
+        /** The plan whose arguments apply from each hour on. */
+        final NavigableMap<Integer, Plan> argumentsFrom = new TreeMap<>();
 
         int now;
         int lastStarted = Integer.MIN_VALUE;
@@ -100,6 +109,8 @@ class ScheduleModelTest {
             if (wanted.timesUntil(now).count() == 1 && wanted.start >= now - 24 && isInOrder) {
                 owed.add(wanted.start);
             }
+            argumentsFrom.tailMap(wanted.start).clear();
+            argumentsFrom.put(wanted.start, wanted);
             plan = wanted;
         }
 
@@ -215,7 +226,7 @@ class ScheduleModelTest {
         }
 
         private void store(Plan plan) {
-            node.schedules.put(new CheckedCall(TASK, "[" + plan.period + "]", null), "anna", plan.timing());
+            node.schedules.put(new CheckedCall(TASK, plan.arguments(), null), "anna", plan.timing());
         }
 
         private void remove() {
@@ -279,6 +290,8 @@ class ScheduleModelTest {
                     assertThat(model.paused).isFalse();
                     assertThat(model.owed).startsWith(hourOfRun());
                     assertThat(hourOfRun()).isGreaterThan(model.lastStarted);
+                    assertThat(run.arguments())
+                            .isEqualTo(model.argumentsFrom.floorEntry(hourOfRun()).getValue().arguments());
                     model.lastStarted = hourOfRun();
                 }
             }

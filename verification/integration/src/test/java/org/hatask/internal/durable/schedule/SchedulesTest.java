@@ -862,6 +862,95 @@ class SchedulesTest {
         assertThat(current("a").scheduledTime()).contains(at("01T12:05"));
     }
 
+    /** Stores a renewal with the arguments {@code [10]} that waits since 02:00, and moves the clock to 03:00. */
+    private TaskRecord waitingRenewal(Schedules node) {
+        changePlan(node, at("02T02:00"), "[10]");
+        database.now = at("02T02:00");
+        TaskRecord renewal = current("dunning");
+        database.now = at("02T03:00");
+        return renewal;
+    }
+
+    private static void changePlan(Schedules node, Instant start, String arguments) {
+        Timing monthly = Timing.every(Period.ofMonths(1), start.atZone(ZoneOffset.UTC));
+        put(node, Tasks.of(Mails.class, "dunning"), "ann", monthly, arguments);
+    }
+
+    private void assertNextRun(Instant time, String arguments) {
+        run("dunning", Duration.ZERO);
+        assertThat(claimed.scheduledTime()).contains(time);
+        assertThat(claimed.arguments()).isEqualTo(arguments);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"02T03:00", "20T00:00"})
+    void newArgumentsDoNotApplyToAStoredRunBeforeTheNewStart(String start) {
+        Schedules node = node();
+        waitingRenewal(node);
+
+        changePlan(node, at(start), "[100]");
+
+        assertNextRun(at("02T02:00"), "[10]");
+        database.now = at(start);
+        assertNextRun(at(start), "[100]");
+    }
+
+    @Test
+    void newArgumentsApplyToAStoredRunIfTheStartWasOnlyRoundedUp() {
+        Schedules node = node();
+        waitingRenewal(node);
+
+        changePlan(node, at("02T02:00").plusMillis(1), "[100]");
+
+        assertNextRun(at("02T02:00"), "[100]");
+    }
+
+    @Test
+    void aStoredRunBeforeTheNewStartKeepsItsArgumentsThroughAPause() {
+        Schedules node = node();
+        TaskRecord renewal = waitingRenewal(node);
+        changePlan(node, database.now, "[100]");
+
+        node.pause("dunning", "ann", true);
+        assertThat(secondsBetweenChecks(database.task(renewal.id()), 3)).containsExactly(1L, 2L, 4L);
+        node.pause("dunning", "ann", false);
+
+        assertNextRun(at("02T02:00"), "[10]");
+        assertNextRun(at("02T03:00"), "[100]");
+    }
+
+    @Test
+    void aRetryThatWaitsForAnotherRunIsCheckedAtGrowingIntervals() {
+        waitingRenewal(node());
+        begin("dunning");
+        change(found -> Transitions.markFailed(found, database.now, FAILURE, null));
+        database.now = database.now.plus(Duration.ofDays(31));
+        TaskRecord nextMonth = current("dunning");
+        change(found -> Transitions.retry(found, database.now));
+
+        assertThat(secondsBetweenChecks(claimed, 70))
+                .startsWith(1L, 2L, 4L, 8L, 16L, 32L)
+                .isSorted()
+                .endsWith(53L);
+
+        TaskRecord retry = claimed;
+        assertNextRun(nextMonth.scheduledTime().orElseThrow(), "[10]");
+        scheduler().poll(List.of());
+        assertThat(begin(retry, NodeLoss.RERUN)).isNull();
+    }
+
+    /** Claims a run that may not start, each time that the run is due. */
+    private List<Long> secondsBetweenChecks(TaskRecord run, int checks) {
+        List<Long> intervals = new ArrayList<>();
+        claimed = run;
+        for (int i = 0; i < checks; i++) {
+            change(begin(claimed, NodeLoss.RERUN));
+            intervals.add(Duration.between(database.now, claimed.dueAt()).toSeconds());
+            database.now = claimed.dueAt();
+        }
+        return intervals;
+    }
+
     private static Timing dailyUntil(String end) {
         return Timing.every(Period.ofDays(1), at("02T02:00").atZone(ZoneId.of("Europe/Berlin")))
                 .until(at(end));
