@@ -191,7 +191,8 @@ class SubscriptionGuideTest {
         CompletableFuture<Void> charging = new CompletableFuture<>();
         onCharge = () -> {
             charging.complete(null);
-            await().until(() -> jdbc.queryForObject("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted", Boolean.class));
+            await().until(() ->
+                    jdbc.queryForObject("SELECT count(*) > 0 FROM pg_locks WHERE NOT granted", Boolean.class));
         };
         commit("subscribe", "eve", 900, ZonedDateTime.now(BERLIN));
         await().until(charging::isDone);

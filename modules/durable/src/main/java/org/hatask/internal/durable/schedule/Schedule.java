@@ -202,7 +202,8 @@ public record Schedule(
 
     /** Returns whether the current run waits although the schedule has changed, so that the run must be cancelled without being counted. */
     boolean isOutdated(TaskRecord task) {
-        boolean isSuperseded = !isForNextTime(task) || (task.attempt() == 0 && forbidsStartOf(task) && !isBeforeStart(task));
+        boolean isSuperseded =
+                !isForNextTime(task) || (task.attempt() == 0 && forbidsStartOf(task) && !isBeforeStart(task));
         boolean hasStopped = identity.isDeclared() ? !isActive() : isEndedByRemoval(task);
         return task.isWaiting() && (hasStopped || (hasRun(RunKind.PLANNED) && isSuperseded));
     }

@@ -348,8 +348,10 @@ final class Scheduler {
         boolean startsNextTime = schedule.isForNextTime(run) && run.attempt() == 1;
         boolean waitsForResume = startsNextTime && schedule.paused() && schedule.isBeforeStart(run);
         if (waitsForResume || (!isCurrent && schedule.run() != null)) {
-            // The pause or the other run can last for days, so the interval doubles with each claim that has started no attempt.
-            long seconds = (long) Math.min(Math.pow(2, (double) (run.claimNo() - run.attempt())), MAX_SECONDS_BETWEEN_CHECKS);
+            // The pause or the other run can last for days, so the interval doubles with each claim that has started no
+            // attempt.
+            long seconds =
+                    (long) Math.min(Math.pow(2, (double) (run.claimNo() - run.attempt())), MAX_SECONDS_BETWEEN_CHECKS);
             return record -> Transitions.release(record, now.plusSeconds(seconds));
         }
         if (!(isCurrent ? declared.isWanted(schedule) : adopt(schedule, run))

@@ -291,7 +291,10 @@ class ScheduleModelTest {
                     assertThat(model.owed).startsWith(hourOfRun());
                     assertThat(hourOfRun()).isGreaterThan(model.lastStarted);
                     assertThat(run.arguments())
-                            .isEqualTo(model.argumentsFrom.floorEntry(hourOfRun()).getValue().arguments());
+                            .isEqualTo(model.argumentsFrom
+                                    .floorEntry(hourOfRun())
+                                    .getValue()
+                                    .arguments());
                     model.lastStarted = hourOfRun();
                 }
             }
