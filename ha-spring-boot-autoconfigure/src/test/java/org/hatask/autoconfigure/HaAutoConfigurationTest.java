@@ -597,8 +597,8 @@ class HaAutoConfigurationTest {
 
     @ParameterizedTest
     @CsvSource({
-        "ha.tasks.desk.any.role=MASTER, ha.tasks.\"[desk.any]\".role",
-        "ha.tasks.desk.any.retry.max-attempts=3, ha.tasks.\"[desk.any]\".retry.max-attempts",
+        "ha.tasks.desk.any.role=MASTER, A name with dots needs the brackets",
+        "ha.tasks.desk.any.retry.max-attempts=3, A name with dots needs the brackets",
         "ha.tasks[desk.any].retry.max-atempts=3, 'Valid names are: max-attempts, delay'",
         "ha.tasks[desk.any].limit.concurrency=1, 'Valid names are: name'",
         "ha.tasks[desk.any].delivery=durable, 'with one of the settings role, group, timeout'"

@@ -50,7 +50,7 @@ public final class NamedProperties implements TaskProperties {
 
     @Override
     public Set<String> checkTasks(Collection<String> names) {
-        TaskPropertyCheck.check(environment, names);
+        TaskPropertyCheck.check(environment);
         return tasks.readAll(names).keySet();
     }
 

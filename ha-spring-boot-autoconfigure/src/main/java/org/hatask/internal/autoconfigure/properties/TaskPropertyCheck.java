@@ -1,7 +1,6 @@
 package org.hatask.internal.autoconfigure.properties;
 
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Locale;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -31,45 +30,25 @@ final class TaskPropertyCheck {
     /**
      * Checks all property sources except the environment variables, which may belong to other programs.
      *
-     * @param tasks the names of all tasks
      * @throws InvalidTaskException for the first invalid property
      */
-    static void check(Environment environment, Collection<String> tasks) {
+    static void check(Environment environment) {
         ConfigurationPropertySources.get(environment).forEach(source -> {
             if (source instanceof IterableConfigurationPropertySource iterable && !Variable.isEnvironment(source)) {
-                iterable.stream().filter(TASKS::isAncestorOf).forEach(property -> check(property, tasks));
+                iterable.stream().filter(TASKS::isAncestorOf).forEach(TaskPropertyCheck::check);
             }
         });
     }
 
-    private static void check(ConfigurationPropertyName property, Collection<String> tasks) {
-        int elementCount = property.getNumberOfElements();
-        if (elementCount > TASK_NAME_INDEX + 1
+    private static void check(ConfigurationPropertyName property) {
+        if (property.getNumberOfElements() > TASK_NAME_INDEX + 1
                 && ATTRIBUTES.contains(property.getElement(TASK_NAME_INDEX + 1, Form.UNIFORM))) {
             PropertyNameCheck.check(property, TASK_NAME_INDEX + 1, TaskOverride.class);
             return;
         }
-        // The property is invalid, and the rest only selects the message. A common cause is a task name with dots:
-        // without brackets, each dot starts a new element.
-        StringBuilder name = new StringBuilder(property.getElement(TASK_NAME_INDEX, Form.UNIFORM));
-        for (int i = TASK_NAME_INDEX + 1; i < elementCount; i++) {
-            name.append('.').append(property.getElement(i, Form.UNIFORM));
-            for (String task : tasks) {
-                if (uniform(task).contentEquals(name)) {
-                    throw new InvalidTaskException(
-                            "The property " + property + " has no effect: the name of task '" + task + "' has dots.",
-                            "Write the name in brackets: ha.tasks.\"[" + task + "]\"."
-                                    + (i + 1 < elementCount ? property.subName(i + 1) : "…"));
-                }
-            }
-        }
         throw new InvalidTaskException(
                 "The property " + property + " has no effect: it names no setting of a task.",
                 "Write ha.tasks.\"[name of the task]\".setting, with one of the settings "
-                        + PropertyNameCheck.names(TaskOverride.class) + ".");
-    }
-
-    private static String uniform(String task) {
-        return task.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.]", "");
+                        + PropertyNameCheck.names(TaskOverride.class) + ". A name with dots needs the brackets.");
     }
 }
