@@ -6,15 +6,12 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.lang.reflect.WildcardType;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Set;
 import java.util.regex.Pattern;
 import kotlin.reflect.KFunction;
 import kotlin.reflect.jvm.ReflectJvmMapping;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.BridgeMethodResolver;
 import org.springframework.core.KotlinDetector;
-import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
@@ -30,9 +27,6 @@ public final class KotlinFunctions {
      * the module if the function is {@code internal}.
      */
     private static final Pattern NAME_SUFFIXES = Pattern.compile("(-[\\w-]{7})?(\\$.*)?$");
-
-    private static final Set<String> STREAMS = Set.of(
-            "kotlinx.coroutines.flow.Flow", "kotlinx.coroutines.channels.ReceiveChannel", "kotlin.sequences.Sequence");
 
     private KotlinFunctions() {}
 
@@ -157,21 +151,6 @@ public final class KotlinFunctions {
                             + " methods, so calls through the supertype would not be dispatched.",
                     "Use a data class or the underlying type as the type argument, or move @HaTask to a function of"
                             + " another bean that overrides nothing.");
-        }
-        Class<?> result = ResolvableType.forType(returnType(method)).toClass();
-        List<String> supertypes = ClassUtils.getAllInterfacesForClassAsSet(result).stream()
-                .map(Class::getName)
-                .toList();
-        if (supertypes.stream().anyMatch(STREAMS::contains)) {
-            throw new InvalidTaskException(
-                    where + " returns " + result.getName() + ", but a stream cannot be sent to another node.",
-                    "Return a List instead, for example with toList() in a suspend function.");
-        }
-        if (result.getName().equals("kotlinx.coroutines.Deferred")
-                || result.getName().equals("kotlinx.coroutines.Job")) {
-            throw new InvalidTaskException(
-                    where + " returns " + result.getName() + ", which cannot be sent to another node.",
-                    "Declare a suspend function that returns the value, and let the caller use async { … }.");
         }
         if (isSuspending(method)) {
             requireLibrary(where, "kotlinx.coroutines.reactor.MonoKt", "kotlinx:kotlinx-coroutines-reactor");

@@ -300,8 +300,8 @@ class KotlinClusterTest {
         mapOf(
             FinalClass::class to "kotlin-spring",
             FinalFunction::class to "kotlin-spring",
-            ReturnsFlow::class to "Return a List",
-            ReturnsDeferred::class to "Declare a suspend function",
+            ReturnsFlow::class to "Flow, which is bound to its process",
+            ReturnsDeferred::class to "Deferred, which is bound to its process",
             TakesFunction::class to "is a function",
             GenericWithValueClass::class to "implements a generic function",
             SkipsResult::class to "a skipped call has no",
