@@ -6,31 +6,22 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Supplier;
 import org.hatask.internal.cluster.ClusterState;
-import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.link.LinkInfo;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects two faults of this node's membership that the member list alone does not show:
+ * Detects that this node is <em>evicted</em>: it has no session with the coordination store, while the heartbeats of another node
+ * report a valid master lease. The store is therefore running, and has removed this node. During an outage of the store no master has
+ * a lease, so no node counts as evicted.
  *
- * <ul>
- *   <li>The node is <em>evicted</em>: it has no session with the coordination store, while the heartbeats of another node
- *       report a valid master lease. The store is therefore running, and has removed this node. During an outage of the
- *       store no master has a lease, so no node counts as evicted.
- *   <li>Another member accepts links at the same address, so that callers reach at most one of the two nodes.
- * </ul>
- *
- * <p>A fault counts after it has lasted for two session timeouts. By then, the lease of a master has expired in an outage,
- * and the record of a killed process with this node's address is gone. The coordination thread owns the state.
+ * <p>An eviction counts after it has lasted for two session timeouts. By then, the lease of a master has expired in an outage. The
+ * coordination thread owns the state.
  */
 public final class MembershipMonitor {
 
     private static final Logger log = LoggerFactory.getLogger(MembershipMonitor.class);
-    private static final String ADDRESS_PROBLEM = "address";
     private static final int CHECKS_PER_SESSION = 4;
     private static final int CHECKS_TO_CONFIRM = 2 * CHECKS_PER_SESSION;
 
@@ -40,7 +31,6 @@ public final class MembershipMonitor {
     private final Clock clock;
     private final Runnable onEvictionChanged;
     private long checksWhileOthersConnected;
-    private long checksWithSharedAddress;
 
     /** @param onEvictionChanged called when {@link ClusterState#isEvicted()} has changed; must not block */
     public MembershipMonitor(
@@ -64,11 +54,6 @@ public final class MembershipMonitor {
     private void check() {
         Duration interval = store.sessionTimeout().dividedBy(CHECKS_PER_SESSION);
         store.loop().schedule(interval, this::check);
-        checkEviction();
-        checkAddress();
-    }
-
-    private void checkEviction() {
         boolean disconnected = store.session() == null && !cluster.isRejected();
         boolean othersConnected = disconnected && links.get().stream().anyMatch(this::reportsMasterLease);
         checksWhileOthersConnected = othersConnected ? checksWhileOthersConnected + 1 : 0;
@@ -94,29 +79,5 @@ public final class MembershipMonitor {
         return link.report() != null
                 && link.report().epoch() != 0
                 && link.lastSeen().isAfter(oldest);
-    }
-
-    private void checkAddress() {
-        ClusterView view = cluster.view();
-        Node self = view.self();
-        List<String> others = view.members().stream()
-                .filter(node -> self.acceptsLinks()
-                        && node.acceptsLinks()
-                        && node.linkAddress().equals(self.linkAddress()))
-                .filter(node -> node.state() != NodeState.DRAINING && !node.id().equals(self.id()))
-                .map(Node::id)
-                .toList();
-        checksWithSharedAddress = others.isEmpty() || store.session() == null ? 0 : checksWithSharedAddress + 1;
-        if (checksWithSharedAddress <= CHECKS_TO_CONFIRM) {
-            store.problems().clear(ADDRESS_PROBLEM);
-            return;
-        }
-        String text = "Node " + self.id() + " announces the same address " + self.linkAddress() + " as "
-                + String.join(", ", others)
-                + ", so these nodes cannot call each other; set ha.node.host and ha.link.announced-port on each node to an address"
-                + " that leads only to that node";
-        if (store.problems().show(ADDRESS_PROBLEM, text)) {
-            log.warn("[{}] {}", store.cluster(), text);
-        }
     }
 }

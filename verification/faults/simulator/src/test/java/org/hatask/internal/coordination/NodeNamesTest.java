@@ -12,14 +12,11 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
-import org.hatask.internal.cluster.NodeBuilder;
-import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.coordination.commands.OperatorCommandsWatch;
 import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
-import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
@@ -146,47 +143,9 @@ class NodeNamesTest {
         assertThat(worker.state.isEvicted()).isFalse();
     }
 
-    @Test
-    void aNodeWithoutLinksReportsNoSharedAddress() {
-        createCluster(false, ElectionStrategy.OLDEST);
-        SimulatedNode first = join("n1");
-        SimulatedNode second = join("n2");
-        CoordinationStore store = first.connection.store();
-        new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
-
-        first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())
-                .at(second.node.uri())
-                .build()
-                .withLinks(NodeLinks.NONE));
-        scenario.pass(SESSION.multipliedBy(4));
-
-        assertThat(store.problems().summary()).isNull();
-    }
-
     private static LinkInfo linkTo(SimulatedNode peer) {
         NodeReport report = NodeReport.capture(0, List.of(), null, List.of()).withEpoch(peer.heldEpoch());
         return new LinkInfo(peer.node.id(), peer.node.incarnation(), true, Instant.EPOCH, 0, 0, Instant.EPOCH, report);
-    }
-
-    @Test
-    void aSharedAddressIsReportedWhileBothNodesLive() {
-        createCluster(false, ElectionStrategy.OLDEST);
-        SimulatedNode first = join("n1");
-        SimulatedNode second = join("n2");
-        CoordinationStore store = first.connection.store();
-        new MembershipMonitor(store, first.state, List::of, Clock.systemUTC(), () -> {}).start();
-
-        first.state.setSelf(NodeBuilder.aNode("n1", first.node.incarnation())
-                .at(second.node.uri().toString())
-                .build());
-        scenario.pass(SESSION);
-        assertThat(store.problems().summary()).isNull();
-        scenario.pass(SESSION.multipliedBy(2));
-        assertThat(store.problems().summary()).contains("same address http://n2:8080 as n2", "ha.node.host");
-
-        second.kill();
-        scenario.pass(SESSION.multipliedBy(2));
-        assertThat(store.problems().summary()).isNull();
     }
 
     @ParameterizedTest
