@@ -21,8 +21,6 @@ import org.hatask.internal.coordination.store.StoreSession;
 import org.hatask.internal.supervision.Timeouts;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Manages the membership on a {@link CoordinationStore}, in which each member owns an ephemeral record: a record that the store deletes when the
@@ -38,7 +36,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreMembership implements AutoCloseable, EphemeralRecord.RecordListener {
 
-    private static final Logger log = LoggerFactory.getLogger(StoreMembership.class);
     private static final Duration LEAVE_WAIT = Duration.ofSeconds(3);
     private static final Duration CLOSE_WAIT = Duration.ofSeconds(1);
     private static final String ID_CONFLICT_PROBLEM = "membership";
@@ -69,11 +66,6 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
 
     /** Completes when this node's record is deleted; null until {@link #leave()} is called. */
     private @Nullable CompletableFuture<Void> leaveCompletion;
-
-    /** Since when another process has this node's id; null without a conflict. */
-    private @Nullable Long conflictSinceNanos;
-
-    private long loggedConflictRevision;
 
     /**
      * @param socketSupplier identifies the socket on which this process listens, uniquely across machines, or returns null. Called by
@@ -201,11 +193,11 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
         if (ownFormerSession || formerSelf || ownerless) {
             return true;
         }
-        reportIdConflict(self, other, found);
+        reportIdConflict(self, other);
         return false;
     }
 
-    private void reportIdConflict(Node self, Optional<Node> other, StoreRecord found) {
+    private void reportIdConflict(Node self, Optional<Node> other) {
         String holder = other.map(node -> "the node at " + node.uri() + " (incarnation " + node.incarnation() + ")")
                 .orElse("a record that cannot be read");
         String text = "Node id '" + self.id() + "' is in use by " + holder + ", so this node at " + self.uri()
@@ -213,19 +205,6 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
                 + Durations.format(store.sessionTimeout())
                 + ". Otherwise set ha.node.id to a unique name, or stop the other node";
         store.problems().warn(ID_CONFLICT_PROBLEM, text);
-        long since = conflictSinceNanos == null ? loop.nanoTime() : conflictSinceNanos;
-        conflictSinceNanos = since;
-        boolean holderIsAlive =
-                loop.nanoTime() - since >= 2 * store.sessionTimeout().toNanos();
-        if (holderIsAlive && found.revision() != loggedConflictRevision) {
-            loggedConflictRevision = found.revision();
-            log.error(
-                    "[{}] Node id '{}' is still in use by {}, which is running. This node does not join and is not ready. Set"
-                            + " ha.node.id to a unique name, or stop the other node",
-                    store.cluster(),
-                    self.id(),
-                    holder);
-        }
     }
 
     @Override
@@ -234,7 +213,6 @@ public final class StoreMembership implements AutoCloseable, EphemeralRecord.Rec
         if (left == null) {
             store.problems().clear(ID_CONFLICT_PROBLEM);
             store.problems().clear(ACCESS_PROBLEM);
-            conflictSinceNanos = null;
             recomputeSoon();
         } else {
             left.complete(null);
