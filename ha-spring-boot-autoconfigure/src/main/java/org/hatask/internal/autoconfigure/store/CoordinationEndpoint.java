@@ -18,12 +18,6 @@ record CoordinationEndpoint(String address, boolean isOnThisMachine, boolean isU
     /** Used unless the development server (see {@link CoordinationServer}) provides a data directory. */
     static final Path DEFAULT_DIRECTORY = Path.of(System.getProperty("user.home"), ".ha-task");
 
-    /** Returns whether the store is a database outside this process. */
-    @Override
-    public boolean isDatabaseServer() {
-        return address.startsWith("jdbc:") && !DatabaseAddress.of(address).isEmbedded();
-    }
-
     /** Returns whether this node connects to the store over loopback. A proxy there may lead to another machine. */
     @Override
     public boolean hasLoopbackAddress() {

@@ -66,13 +66,9 @@ public final class NodeIdentity {
     /** The location of the coordination store, which shows whether other nodes can be on other machines. */
     public interface StoreLocation {
 
-        String address();
-
         boolean isOnThisMachine();
 
         boolean hasLoopbackAddress();
-
-        boolean isDatabaseServer();
     }
 
     private static final Logger log = LoggerFactory.getLogger(NodeIdentity.class);
@@ -170,17 +166,6 @@ public final class NodeIdentity {
                     id,
                     announced.linkAddress(),
                     scope.description());
-        } else if (announced.acceptsLinks()
-                && scope == HostScope.LOOPBACK
-                && !hasConfiguredHost()
-                && endpoint.isDatabaseServer()) {
-            log.info(
-                    "Node {} announces the loopback address {} and reaches its database at {}, so all nodes must run on"
-                            + " this machine. If that URL is a proxy to a database that nodes on other hosts share, set"
-                            + " ha.security.key, and set ha.node.host to an address that all nodes can reach",
-                    id,
-                    announced.linkAddress(),
-                    endpoint.address());
         }
         boolean hasStableName = isNamedByHost() || machine.kind() == Machine.Kind.SERVER;
         boolean hasStableId = StringUtils.hasText(properties.id()) || (hasStableName && fixedPort() != null);
