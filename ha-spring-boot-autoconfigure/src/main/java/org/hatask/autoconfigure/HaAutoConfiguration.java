@@ -10,7 +10,6 @@ import org.hatask.internal.autoconfigure.properties.DurationUnitHandler;
 import org.hatask.internal.autoconfigure.properties.ForeignVariableHandler;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.NamedProperties;
-import org.hatask.internal.autoconfigure.startup.BreakerConfigWarning;
 import org.hatask.internal.autoconfigure.startup.HaDefaults;
 import org.hatask.internal.autoconfigure.startup.HaVersions;
 import org.hatask.internal.autoconfigure.store.ClusterAccess;
@@ -234,7 +233,6 @@ public class HaAutoConfiguration {
                 processor,
                 new NamedProperties(properties, context.getEnvironment()),
                 properties.durable().onFailure());
-        BreakerConfigWarning.logIfPropertiesAreReplaced(context);
         return new Engine(cluster, access.keys(), access.network(), registrar, components, testSupport(beans), context);
     }
 
