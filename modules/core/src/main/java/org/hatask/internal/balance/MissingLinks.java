@@ -2,20 +2,18 @@ package org.hatask.internal.balance;
 
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.cluster.RoleRule;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 
@@ -90,18 +88,11 @@ public final class MissingLinks {
                 || mayGetNodeSoon(view, task, partition, elected)) {
             return Optional.empty();
         }
-        Set<String> missingLabels = task.labelsMissingOn(self);
-        String ownState = !self.acceptsTasks()
-                ? "has ha.node.accepts-tasks=false"
-                : !missingLabels.isEmpty()
-                        ? "lacks " + Labels.describe(missingLabels)
-                        : !RoleRule.allowsByView(view, self, task.role(), partition)
-                                ? task.role() == Role.WORKER
-                                        ? "is the master, not a worker"
-                                        : "is not the master of " + partition
-                                : "is " + self.state();
-        return Optional.of("Node " + self.id() + " " + ownState + ", and cannot send the call to another node: "
-                + describe(self, candidates) + ". " + remedy(self, isPartitioned(view, task.group())) + ".");
+        String ownReason = Objects.requireNonNullElse(
+                RoleRouter.exclusionReason(view, self, task, partition), "the node is not a member");
+        return Optional.of("Node " + self.id() + " cannot execute the task, because " + ownReason
+                + ". It cannot send the call to another node: " + describe(self, candidates) + ". "
+                + remedy(self, isPartitioned(view, task.group())) + ".");
     }
 
     private static boolean mayGetNodeSoon(ClusterView view, TaskDefinition task, Partition partition, boolean elected) {

@@ -86,10 +86,11 @@ class WithoutLinksTest {
 
         assertThatThrownBy(desk("n2")::master)
                 .isInstanceOf(NoMasterException.class)
-                .hasMessageContainingAll("n2 is not the master", "ha.link.enabled=true", "delivery = DURABLE");
+                .hasMessageContainingAll(
+                        "n2 cannot execute", "is not that master", "ha.link.enabled=true", "delivery = DURABLE");
         assertThatThrownBy(desk("n1")::worker)
                 .isInstanceOf(NoNodeAvailableException.class)
-                .hasMessageContainingAll("n1 is the master, not a worker", "ha.link.enabled=true");
+                .hasMessageContainingAll("n1 cannot execute", "requires a worker", "ha.link.enabled=true");
     }
 
     @Test
@@ -111,7 +112,7 @@ class WithoutLinksTest {
                 String owner = ownedByFirst ? "n1" : "n2";
                 assertThat(desk(owner).owner(account)).isEqualTo(owner);
                 assertThatThrownBy(() -> desk(ownedByFirst ? "n2" : "n1").owner(account))
-                        .hasMessageContainingAll("is not the master of accounts/", "HaCluster.isMaster(group, key)");
+                        .hasMessageContainingAll("requires the master of accounts/", "HaCluster.isMaster(group, key)");
             });
         }
     }
@@ -164,7 +165,7 @@ class WithoutLinksTest {
         nodes.execute("n2", CommandKind.DRAIN, "n1");
         await().untilAsserted(() -> assertThat(status(nodes.node("n2")).toString())
                 .contains("No node executes durable or scheduled WORKER tasks"));
-        await().untilAsserted(() -> assertThatThrownBy(desk("n1")::any).hasMessageContaining("n1 is DRAINED"));
+        await().untilAsserted(() -> assertThatThrownBy(desk("n1")::any).hasMessageContaining("state is DRAINED"));
 
         nodes.execute("n2", CommandKind.RESUME, "n1");
         assertThat(desk("n2").storedWorker().join()).isEqualTo("n1");
