@@ -1,18 +1,17 @@
 package org.hatask.internal.coordination.store;
 
-import java.util.HashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.hatask.internal.text.LogThrottle;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Logs a warning for records in the coordination store that no node of this cluster can have written, for example after a manual edit or a
- * write by another application. The nodes ignore or replace such records. Each revision of a record is logged once. The total rate is
- * limited too, because a foreign writer could flood the log. This object's lock guards the state.
+ * write by another application. The nodes ignore or replace such records. Each revision of a record is logged once a day. The total
+ * rate is limited too, because a foreign writer could flood the log. This object's lock guards the state.
  */
 final class InvalidRecordLog {
 
@@ -20,11 +19,10 @@ final class InvalidRecordLog {
 
     static final int MAX_PER_PERIOD = 20;
     private static final long PERIOD_NANOS = TimeUnit.MINUTES.toNanos(10);
-    private static final int MAX_REMEMBERED = 1000;
 
     private final String cluster;
     private final LongSupplier nanoTime;
-    private final Map<String, Long> loggedRevisions = new HashMap<>();
+    private final LogThrottle<String> loggedRevisions = new LogThrottle<>(Duration.ofDays(1));
     private long periodStart;
     private int countInPeriod;
 
@@ -35,20 +33,16 @@ final class InvalidRecordLog {
     }
 
     /**
-     * Logs a warning, unless this revision was already logged or the rate limit is reached.
+     * Logs a warning, unless this revision was logged recently or the rate limit is reached.
      *
      * @param revision the revision of the record; the {@code mzxid} in ZooKeeper
      * @param problem the defect and its consequence, as a phrase that follows the path
      */
     synchronized void report(String path, long revision, String problem) {
-        if (Objects.equals(loggedRevisions.get(path), revision)) {
+        long now = nanoTime.getAsLong();
+        if (!loggedRevisions.allows(path, Long.toString(revision), now)) {
             return;
         }
-        if (loggedRevisions.size() >= MAX_REMEMBERED) {
-            loggedRevisions.clear();
-        }
-        loggedRevisions.put(path, revision);
-        long now = nanoTime.getAsLong();
         if (now - periodStart > PERIOD_NANOS) {
             periodStart = now;
             countInPeriod = 0;
