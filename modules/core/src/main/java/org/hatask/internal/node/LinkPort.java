@@ -61,13 +61,7 @@ public final class LinkPort {
         if (bundle == null || bundle.isBlank()) {
             return null;
         }
-        SslBundles bundles = context.getBeanProvider(SslBundles.class).getIfAvailable();
-        if (bundles == null) {
-            throw new IllegalStateException("SSL bundle '" + bundle
-                    + "' is configured, but the application has no SSL bundles. Do not exclude Spring Boot's "
-                    + "SslAutoConfiguration.");
-        }
-        return new LinkTls(bundle, bundles);
+        return new LinkTls(bundle, context.getBean(SslBundles.class));
     }
 
     TcpConnector connector() {
