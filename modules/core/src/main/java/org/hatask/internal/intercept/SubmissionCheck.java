@@ -1,6 +1,5 @@
 package org.hatask.internal.intercept;
 
-import java.lang.reflect.UndeclaredThrowableException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -18,6 +17,7 @@ import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.ReflectiveMethodInvocation;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
 
 /**
@@ -78,10 +78,8 @@ public final class SubmissionCheck {
             }
         } catch (Passed e) {
             return;
-        } catch (RuntimeException | Error e) {
-            throw e;
         } catch (Throwable e) {
-            throw new UndeclaredThrowableException(e);
+            ReflectionUtils.rethrowRuntimeException(e);
         }
         throw new HaTaskRejectedException(
                 "Task " + task + " was not submitted, because its method security denies access to the caller.",
