@@ -52,7 +52,7 @@ public final class StackTraceText {
         JsonNode error = parts.path(2);
         seen.add(error);
         appendHeading(parts.path(0).path(0).asText(), parts.path(1));
-        List<String> frames = appendFrames(error, List.of());
+        appendFrames(error);
         for (error = causeOf(error); error.isObject() && seen.add(error); error = causeOf(error)) {
             if (seen.size() > MAX_EXCEPTIONS) {
                 return text.append("... further causes are omitted\n").toString();
@@ -63,7 +63,7 @@ public final class StackTraceText {
                     error.has(".message")
                             ? error.path(".message")
                             : error.path(".with").path(0));
-            frames = appendFrames(error, frames);
+            appendFrames(error);
         }
         return text.toString();
     }
@@ -100,26 +100,13 @@ public final class StackTraceText {
         text.append('\n');
     }
 
-    /** Appends the frames that the enclosing exception does not share, and returns all frames. */
-    private List<String> appendFrames(JsonNode error, List<String> enclosing) {
+    private void appendFrames(JsonNode error) {
         JsonNode items = error.path(".trace");
-        List<String> frames = new ArrayList<>();
-        for (int i = 0; i + 3 < items.size() && frames.size() < MAX_FRAMES; i += 4) {
+        for (int i = 0; i + 3 < items.size() && i < 4 * MAX_FRAMES; i += 4) {
             int line = items.path(i + 3).asInt(-1);
             String source = items.path(i + 2).asText("Unknown Source") + (line < 0 ? "" : ":" + line);
-            frames.add(OneLine.of(
-                    items.path(i).asText() + "." + items.path(i + 1).asText() + "(" + source + ")", MAX_LINE));
+            String frame = items.path(i).asText() + "." + items.path(i + 1).asText() + "(" + source + ")";
+            text.append("\tat ").append(OneLine.of(frame, MAX_LINE)).append('\n');
         }
-        int shared = 0;
-        while (shared < Math.min(frames.size(), enclosing.size())
-                && frames.get(frames.size() - 1 - shared).equals(enclosing.get(enclosing.size() - 1 - shared))) {
-            shared++;
-        }
-        frames.subList(0, frames.size() - shared)
-                .forEach(frame -> text.append("\tat ").append(frame).append('\n'));
-        if (shared > 0) {
-            text.append("\t... ").append(shared).append(" more\n");
-        }
-        return frames;
     }
 }
