@@ -337,9 +337,11 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
         return "FOR UPDATE";
     }
 
+    /** Asks the server, because a proxy may report another version. Each product accepts {@code SKIP LOCKED} only after its own clause. */
     @Override
-    public String shareLock() {
-        return "LOCK IN SHARE MODE";
+    public String shareLock(Connection connection) throws SQLException {
+        String version = String.valueOf(SqlSession.queryText(connection, "SELECT VERSION()"));
+        return version.contains("MariaDB") ? "LOCK IN SHARE MODE" : "FOR SHARE";
     }
 
     @Override

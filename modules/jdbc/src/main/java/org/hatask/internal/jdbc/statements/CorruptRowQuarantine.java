@@ -40,8 +40,10 @@ public record CorruptRowQuarantine(TaskStoreConnections connections) {
     public List<TaskRecord> find(Collection<String> ids, boolean withPayloads) {
         return ids.isEmpty()
                 ? List.of()
-                : filter(connections.runAutoCommit(
-                        session -> new TaskRows(session, connections.encryptedColumns()).find(ids, withPayloads)));
+                : filter(connections
+                        .forShortWork()
+                        .runAutoCommit(session ->
+                                new TaskRows(session, connections.encryptedColumns()).find(ids, withPayloads)));
     }
 
     /**

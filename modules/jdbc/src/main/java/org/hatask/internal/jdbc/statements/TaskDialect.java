@@ -248,7 +248,7 @@ public interface TaskDialect extends Dialect {
         return "";
     }
 
-    default String shareLock() {
+    default String shareLock(Connection connection) throws SQLException {
         return "FOR SHARE";
     }
 

@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Runs the task store's statements on one pool of HA Task's own connections, and translates their errors. The
@@ -54,6 +55,10 @@ public final class TaskStoreConnections implements AutoCloseable {
     private static final Duration SLOW_STATEMENT = Duration.ofMillis(100);
 
     private final ConnectionQuota pool;
+
+    /** The instance for the first pool of the store, whose statements never wait for a transaction of the application. */
+    private final TaskStoreConnections reserved;
+
     private final JdbcStoreSettings settings;
     private final TableCheck check;
     private final SqlErrors errors;
@@ -131,6 +136,7 @@ public final class TaskStoreConnections implements AutoCloseable {
         this.check = check;
         this.pool = pool;
         this.settings = settings;
+        reserved = first == null ? this : first;
         time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time;
         lastWorkNanos = first == null ? new AtomicLong(System.nanoTime()) : first.lastWorkNanos;
         tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked;
@@ -153,9 +159,20 @@ public final class TaskStoreConnections implements AutoCloseable {
         lastWorkNanos.set(System.nanoTime());
     }
 
-    /** Runs one query and maps each row. */
+    /**
+     * Returns the connections for short statements that never wait for a lock. A thread in a transaction of the application gets the
+     * reserved connections, also in the callbacks after the commit. The others may all wait for a lock of that transaction, or come from a
+     * pool that such transactions have emptied.
+     */
+    public TaskStoreConnections forShortWork() {
+        return TransactionSynchronizationManager.isActualTransactionActive() && !reserved.isHeldByCurrentThread()
+                ? reserved
+                : this;
+    }
+
+    /** Runs one query and maps each row. The query must not wait for a lock. */
     public <T> List<T> query(String sql, Map<String, ?> parameters, SqlCallback<ResultSet, T> mapper) {
-        return runAutoCommit(session -> session.query(sql, parameters, mapper));
+        return forShortWork().runAutoCommit(session -> session.query(sql, parameters, mapper));
     }
 
     /** Returns the values of the rows by the text in their first column. */

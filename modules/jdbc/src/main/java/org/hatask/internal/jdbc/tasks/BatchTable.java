@@ -118,7 +118,7 @@ public record BatchTable(
     public boolean write(Batch batch) {
         if (batch.deletedStagedTasks.isEmpty() && batch.newTasks.isEmpty() && batch.changedTasks.isEmpty()) {
             // Without a transaction, a node that freezes keeps no lock.
-            return connections.runReadCommitted(session -> writeRow(session, batch));
+            return connections.forShortWork().runReadCommitted(session -> writeRow(session, batch));
         }
         return connections.runInTransaction(session -> {
             if (!writeRow(session, batch)) {

@@ -75,7 +75,8 @@ import org.springframework.beans.factory.InitializingBean;
  *
  * <p>The store has three connection pools, so that one kind of work cannot delay another: for requests of the
  * application and of operators, for the worker that executes tasks, and for renewing the worker's lease. {@link
- * #reserved} returns a second instance that uses the worker's pool.
+ * #reserved} returns a second instance that uses the worker's pool. A transaction of the application also uses that pool,
+ * for {@linkplain TaskStoreConnections#forShortWork short work}.
  *
  * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. All times are
  * from the database's clock.
@@ -159,15 +160,15 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = ConnectionSource.of(dataSource);
-            TaskStoreConnections requests = new TaskStoreConnections(
-                    new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND),
+            TaskStoreConnections worker = new TaskStoreConnections(
+                    new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED),
                     settings,
                     DatabaseChecks::run);
             return new Pools(
-                    requests,
                     new TaskStoreConnections(
-                            new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED), requests),
-                    new TaskStoreConnections(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), requests));
+                            new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), worker),
+                    worker,
+                    new TaskStoreConnections(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), worker));
         }
     }
 
@@ -428,7 +429,16 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // An unchanged task is the same object.
     public Optional<TaskChange> change(String id, UnaryOperator<TaskRecord> rule) {
+        // In a transaction, a connection that may wait for a lock can be unavailable. Only a locked row needs one.
+        if (connections.forShortWork() != connections) {
+            boolean hasEffect = find(List.of(id)).stream().anyMatch(task -> rule.apply(task) != task);
+            List<TaskChange> changes = hasEffect ? change(List.of(id), rule) : List.of();
+            if (!hasEffect || !changes.isEmpty()) {
+                return changes.stream().findFirst();
+            }
+        }
         return updates.change(List.of(id), TaskUpdates.IfLocked.WAIT, rule, change -> Optional.empty()).stream()
                 .findFirst();
     }

@@ -57,8 +57,10 @@ record NameQueries(TaskStoreConnections connections, Map<String, Set<String>> la
         if (!connections.dialect().usesLateralJoins()) {
             return skipFromLastNames(nextName);
         }
-        return connections.runAutoCommit(
-                session -> TaskDialect.of(session).skipThroughNames(session, nextName, row -> row.getString("task")));
+        return connections
+                .forShortWork()
+                .runAutoCommit(session ->
+                        TaskDialect.of(session).skipThroughNames(session, nextName, row -> row.getString("task")));
     }
 
     /** Skips on from all names of the last search together, so that only a new name costs a round trip of its own. */

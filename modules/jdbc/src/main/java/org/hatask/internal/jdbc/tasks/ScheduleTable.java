@@ -162,7 +162,9 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
 
     @Override
     public List<Change> updatePage(List<Change> changes) {
-        return changes.isEmpty() ? List.of() : connections.runInTransaction(session -> updatePage(session, changes));
+        return changes.isEmpty()
+                ? List.of()
+                : connections.forShortWork().runInTransaction(session -> updatePage(session, changes));
     }
 
     private List<Change> updatePage(SqlSession session, List<Change> changes) throws SQLException {
@@ -216,9 +218,11 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     @Override
     public void delete(Schedule schedule) {
         Map<String, Object> values = columns().parameters(schedule.identity());
-        connections.runInTransaction(
-                session -> !lockUnchanged(session, List.of(schedule)).isEmpty()
-                        && session.update("DELETE FROM {schedules} WHERE " + IDENTITY, values) > 0);
+        connections
+                .forShortWork()
+                .runInTransaction(
+                        session -> !lockUnchanged(session, List.of(schedule)).isEmpty()
+                                && session.update("DELETE FROM {schedules} WHERE " + IDENTITY, values) > 0);
     }
 
     @Override

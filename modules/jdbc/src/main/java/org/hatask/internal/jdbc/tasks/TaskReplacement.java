@@ -16,7 +16,6 @@ import org.hatask.internal.jdbc.claim.LaneSignals;
 import org.hatask.internal.jdbc.rows.Column;
 import org.hatask.internal.jdbc.rows.IdempotencyKey;
 import org.hatask.internal.jdbc.rows.TaskRows;
-import org.hatask.internal.jdbc.statements.Sql;
 import org.hatask.internal.jdbc.statements.TaskDialect;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,6 @@ record TaskReplacement(
     private static final String SELECT_OWNER =
             "SELECT {columns}, worker_id, running_attempt FROM {tasks} WHERE id = :id AND CONCAT(cluster, '') = {cluster}";
     private static final String LOCK_OWNER = SELECT_OWNER + " FOR UPDATE";
-    private static final Sql SHARE_OWNER = new Sql(d -> SELECT_OWNER + " " + d.shareLock());
 
     private static final String OVERWRITE = overwriteExcept(Set.of("id"));
     private static final String OVERWRITE_IN_PLACE = overwriteExcept(Set.of("id", Column.POSITION));
@@ -123,11 +121,14 @@ record TaskReplacement(
         boolean keepsLocks = !TaskDialect.of(session).releasesLocksAtSavepoint();
         // A transaction with a snapshot fails if it locks a row that a claim has changed since.
         if (keepsLocks || session.connection().getTransactionIsolation() > Connection.TRANSACTION_READ_COMMITTED) {
-            Optional<TaskRecord> committed = connections.runAutoCommit(own -> find(own, id));
+            Optional<TaskRecord> committed = connections.forShortWork().runAutoCommit(own -> find(own, id));
             if (committed.isPresent() && !waits(committed)) {
                 return committed;
             } else if (committed.isPresent() && keepsLocks && !lockedByApplication.contains(id)) {
-                Optional<TaskRecord> owner = connections.runInTransaction(own -> handOverLock(own, session, id));
+                Optional<TaskRecord> owner = connections
+                        .forShortWork()
+                        .runInTransaction(own -> handOverLock(own, session, id, " SKIP LOCKED"))
+                        .or(() -> connections.runInTransaction(own -> handOverLock(own, session, id, "")));
                 if (waits(owner)) {
                     lockedByApplication.add(id);
                 }
@@ -147,10 +148,12 @@ record TaskReplacement(
      * Some databases keep a lock despite a rollback to a savepoint. So the store checks the state under a shared lock of its
      * own, and keeps that lock until the application's transaction has one too.
      */
-    private Optional<TaskRecord> handOverLock(SqlSession own, SqlSession application, String id) throws SQLException {
-        Optional<TaskRecord> owner = lock(own, SHARE_OWNER.in(own), id);
+    private Optional<TaskRecord> handOverLock(SqlSession own, SqlSession application, String id, String ifLocked)
+            throws SQLException {
+        String sql = SELECT_OWNER + " " + TaskDialect.of(own).shareLock(own.connection()) + ifLocked;
+        Optional<TaskRecord> owner = lock(own, sql, id);
         try {
-            return waits(owner) ? lock(application, SHARE_OWNER.in(own), id) : owner;
+            return waits(owner) ? lock(application, sql, id) : owner;
         } catch (SQLException e) {
             // The store would repeat its own transaction after this error, although the application's has failed.
             throw connections.translateForApplication(e);

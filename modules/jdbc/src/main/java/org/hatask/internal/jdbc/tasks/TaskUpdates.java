@@ -93,9 +93,10 @@ record TaskUpdates(TaskStoreConnections connections, CorruptRowQuarantine quaran
             IfLocked ifLocked,
             UnaryOperator<TaskRecord> rule,
             Function<TaskChange, Optional<TaskRecord>> handlers) {
+        TaskStoreConnections pool = ifLocked == IfLocked.SKIP ? connections.forShortWork() : connections;
         return withoutDuplicates(
                 ids,
-                () -> connections.runInTransaction(session -> {
+                () -> pool.runInTransaction(session -> {
                     List<TaskChange> changes = change(session, ids, ifLocked, rule);
                     List<TaskRecord> newTasks = changes.stream()
                             .map(handlers)

@@ -2,12 +2,15 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.hatask.Delivery;
 import org.hatask.HaSchedule;
@@ -157,6 +160,34 @@ public abstract class ScheduleTransactionConformanceTest {
         assertThat(waitingRuns()).map(TaskRecord::arguments).containsExactly("[2]");
         commit(() -> schedules.remove("mail", "a"));
         assertThat(waitingRuns()).isEmpty();
+    }
+
+    @Test
+    void changesThatWaitForATransactionDoNotStopIt() {
+        List<String> ids = List.of("a", "b", "c", "d");
+        ids.forEach(id -> put(id, 1));
+        List<CompletableFuture<?>> changes = new ArrayList<>();
+
+        commit(() -> {
+            ids.forEach(id -> put(id, 2));
+            for (String id : ids) {
+                changes.add(CompletableFuture.runAsync(
+                        () -> schedules.remove("mail", id), action -> new Thread(action).start()));
+            }
+            await().until(this::hasNoConnectionForRequests);
+            put("e", 2);
+        });
+
+        assertThat(changes).allSatisfy(change -> assertThat(change).succeedsWithin(Duration.ofSeconds(20)));
+        assertThat(schedules.list("mail", null, 10)).map(HaSchedule::id).containsExactly("e");
+    }
+
+    /** Returns whether a read outside a transaction has to wait. */
+    private boolean hasNoConnectionForRequests() {
+        return CompletableFuture.runAsync(store::paused, action -> new Thread(action).start())
+                .thenApply(finished -> false)
+                .completeOnTimeout(true, 300, TimeUnit.MILLISECONDS)
+                .join();
     }
 
     @Test
