@@ -153,6 +153,9 @@ public interface HaTasks {
      * inside the transaction throws an {@link IllegalStateException}. In any other transaction, and if a task cancels itself, the
      * cancellation is stored immediately.
      *
+     * <p>To stop a running task, cancel it outside your transaction. Otherwise a transaction that touches the task's rows waits for the
+     * task, or deadlocks.
+     *
      * <p>A {@link TaskState#FAILED} task can be cancelled until its failure is dismissed. The status then no longer reports the failure,
      * and the later tasks of an {@linkplain Limit#ordered() ordered} key continue.
      *
