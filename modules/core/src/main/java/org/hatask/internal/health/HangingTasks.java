@@ -12,13 +12,13 @@ import org.hatask.internal.execute.RecentDurations;
  */
 final class HangingTasks {
 
-    /** A call is <em>late</em> after this time, unless its task allows a longer time. */
-    static final Duration PATIENCE = Duration.ofMinutes(1);
+    /** No call is <em>late</em> before this time. */
+    private static final Duration PATIENCE = Duration.ofMinutes(1);
 
     /** So many late calls are unlikely to be single long ones. */
     private static final int MANY = 5;
 
-    /** A late call counts only if it takes so many times as long as the longest recent success of its task. */
+    /** A late call takes so many times as long as the longest recent success of its task. */
     private static final int TIMES_LONGEST_CALL = 3;
 
     private static final class Successes {
@@ -34,17 +34,22 @@ final class HangingTasks {
         successes.durations.add(tookNanos);
     }
 
-    /** Returns whether many calls of the task are late, on several nodes, and no call has succeeded for {@link #PATIENCE}. */
-    boolean hangs(String task, List<OverdueTask> lateCalls, long now) {
+    /**
+     * Returns whether the call is late. A call that started before the latest success never is, because it may be a long part of a
+     * fan-out whose short parts have finished.
+     */
+    boolean isLate(String task, long startNanos, long runningNanos) {
         Successes successes = successesByTask.get(task);
-        if (successes == null || now - successes.lastAt < PATIENCE.toNanos()) {
+        if (runningNanos <= PATIENCE.toNanos() || successes == null || startNanos - successes.lastAt < 0) {
             return false;
         }
         Duration longest = successes.durations.percentile(100);
-        List<String> nodes = lateCalls.stream()
-                .filter(call -> longest != null && call.runningMillis() > TIMES_LONGEST_CALL * longest.toMillis())
-                .map(OverdueTask::nodeId)
-                .toList();
-        return nodes.size() >= MANY && nodes.stream().distinct().count() > 1;
+        return longest != null && runningNanos > TIMES_LONGEST_CALL * longest.toNanos();
+    }
+
+    /** Returns whether these late calls of one task are many, and on several nodes. */
+    static boolean showHang(List<OverdueTask> lateCalls) {
+        return lateCalls.size() >= MANY
+                && lateCalls.stream().map(OverdueTask::nodeId).distinct().count() > 1;
     }
 }

@@ -70,9 +70,9 @@ public final class NodeHealth implements NodeHealthGate {
      * The time after which a call of one task to one node is slow.
      *
      * @param blamesNode false while the node's other calls are normal, so that a slow call is probably due to its arguments
-     * @param normalNanos the time that the task's {@code slowAfter} or another node shows to be normal; 0 without such a comparison
+     * @param toleratedNanos the time that the task's {@code slowAfter} or another node shows to be normal; 0 without such a comparison
      */
-    private record SlowThreshold(long nanos, boolean blamesNode, long normalNanos) {}
+    private record SlowThreshold(long nanos, boolean blamesNode, long toleratedNanos) {}
 
     private final FailureSettings settings;
     private final NodeBreakers registry;
@@ -99,9 +99,6 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The overloads that delay a call of this node, by incarnation. */
     private volatile Map<String, NodeCondition> overloads = Map.of();
-
-    /** The late calls of each task that hangs on several nodes, by task name. */
-    private volatile Map<String, List<OverdueTask>> hangingCalls = Map.of();
 
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
@@ -222,6 +219,9 @@ public final class NodeHealth implements NodeHealthGate {
         /** The start of the time that can make the call slow, which is after any overload. */
         private volatile long countedSinceNanos;
 
+        /** Whether the task has hung on several nodes during this call. */
+        private volatile boolean taskHasHung;
+
         TrackedCall(NodeBreaker breaker, Attempt attempt, int generation, long startNanos) {
             this.breaker = breaker;
             this.attempt = attempt;
@@ -245,7 +245,7 @@ public final class NodeHealth implements NodeHealthGate {
             times.removeRunning(startNanos);
             if (succeeded) {
                 hangingTasks.onSuccess(attempt.task().name(), tookNanos, now);
-            } else if (hangingCalls.containsKey(attempt.task().name())) {
+            } else if (taskHasHung) {
                 // The task is the cause, so this outcome says nothing about the node.
                 recordWithoutEvidence();
                 return;
@@ -262,7 +262,7 @@ public final class NodeHealth implements NodeHealthGate {
                 times.onGoodCall();
                 // A long call without a comparison must not hide a slow node. On a node without slow calls it stays
                 // good, so that it outweighs a few timeouts and can end the probing.
-                if (isLong && counted >= threshold.normalNanos() && breaker.hasRecentSlowCall(now)) {
+                if (isLong && counted >= threshold.toleratedNanos() && breaker.hasRecentSlowCall(now)) {
                     signal = HealthSignal.NONE;
                 }
             } else if (!threshold.blamesNode() && !(outcome instanceof Outcome.Unknown)) {
@@ -332,7 +332,7 @@ public final class NodeHealth implements NodeHealthGate {
                 return false;
             }
             recorded = true;
-            if (signal == HealthSignal.BAD && threshold.normalNanos() > 0 && tookNanos > threshold.nanos()) {
+            if (signal == HealthSignal.BAD && threshold.toleratedNanos() > 0 && tookNanos > threshold.nanos()) {
                 breaker.onSlowCall();
             }
             return breaker.record(generation, signal, tookNanos, threshold.nanos());
@@ -348,7 +348,6 @@ public final class NodeHealth implements NodeHealthGate {
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         checkCalls(latest, now);
-        findHangingCalls(now);
         applyReports(latest, now);
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
@@ -386,19 +385,23 @@ public final class NodeHealth implements NodeHealthGate {
         overloads = found;
     }
 
-    /** Updates {@link #hangingCalls}. Leaves out {@code MASTER} tasks, which the {@link MasterTaskWatch} checks. */
-    private void findHangingCalls(long now) {
+    /** Returns the late calls of the tasks that hang on several nodes. The {@link MasterTaskWatch} checks {@code MASTER} tasks. */
+    private List<OverdueTask> findHangingCalls(long now) {
         Map<String, List<OverdueTask>> late = new HashMap<>();
         for (TrackedCall call : callsInFlight) {
             TaskDefinition task = call.attempt.task();
             long counted = now - call.countedSinceNanos;
-            if (counted > Math.max(HangingTasks.PATIENCE.toNanos(), call.slowAfterNanos)
-                    && task.role() != Role.MASTER) {
+            if (counted > call.slowAfterNanos
+                    && task.role() != Role.MASTER
+                    && hangingTasks.isLate(task.name(), call.startNanos, counted)) {
                 late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
             }
         }
-        late.entrySet().removeIf(calls -> !hangingTasks.hangs(calls.getKey(), calls.getValue(), now));
-        hangingCalls = late;
+        late.values().removeIf(calls -> !HangingTasks.showHang(calls));
+        callsInFlight.stream()
+                .filter(call -> late.containsKey(call.attempt.task().name()))
+                .forEach(call -> call.taskHasHung = true);
+        return late.values().stream().flatMap(List::stream).toList();
     }
 
     /** Ignores the last report of an unreachable node, which may have frozen since. */
@@ -464,7 +467,7 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
     private void applyReports(Map<String, HealthReport> byIncarnation, long now) {
-        updateAttribution(hangingCalls.values().stream().flatMap(List::stream).toList(), byIncarnation.values(), now);
+        updateAttribution(findHangingCalls(now), byIncarnation.values(), now);
         for (NodeBreaker breaker : breakers.values()) {
             HealthReport report = byIncarnation.get(breaker.node().incarnation());
             String reason = report == null ? null : suspectReason(report);

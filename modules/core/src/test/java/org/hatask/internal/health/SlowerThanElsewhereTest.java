@@ -313,6 +313,30 @@ class SlowerThanElsewhereTest {
     }
 
     @Test
+    void theLongPartsOfAFanOutMakeNoTaskSick() {
+        for (String node : List.of("n1", "n2")) {
+            start(50, node, 100);
+            start(4, node, 200_000);
+        }
+
+        passSeconds(210);
+
+        assertThat(fixture.sickTasks).isEmpty();
+    }
+
+    @Test
+    void theTimeoutsAfterTheEndOfAHangMakeNoNodeSick() {
+        load(60, node -> 100);
+        load(30, node -> 2 * HANG_MILLIS);
+        passSeconds(590);
+        load(10, node -> 100);
+
+        running.forEach(call -> call.permit().complete(HealthFixture.TIMED_OUT, fixture.nanos));
+
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
     void aTaskThatKeepsSucceedingIsNotSick() {
         for (int round = 0; round < 20; round++) {
             load(9, node -> 100);
