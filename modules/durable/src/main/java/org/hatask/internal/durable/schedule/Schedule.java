@@ -213,8 +213,13 @@ public record Schedule(
         return paused || (!isBeforeStart(task) && !task.arguments().equals(template.arguments()));
     }
 
+    /** Returns whether a pause keeps the run waiting. A pause cancels any other planned run before its first attempt. */
+    boolean holdsUntilResume(TaskRecord task) {
+        return paused && isForNextTime(task) && isBeforeStart(task);
+    }
+
     /** Returns whether a put has moved the start beyond a stored run. Only that run still has its arguments, so it is never replaced. */
-    boolean isBeforeStart(TaskRecord task) {
+    private boolean isBeforeStart(TaskRecord task) {
         // The application's database may have rounded the same start into the next millisecond.
         Instant time = RunHistory.scheduledFor(task).plusMillis(1);
         return timetable.timings().stream().map(Timing::start).anyMatch(start -> start != null && time.isBefore(start));

@@ -346,10 +346,8 @@ final class Scheduler {
         Instant now = tasks.now();
         boolean isCurrent = schedule.run() != null && schedule.run().id().equals(run.id());
         boolean startsNextTime = schedule.isForNextTime(run) && run.attempt() == 1;
-        boolean waitsForResume = startsNextTime && schedule.paused() && schedule.isBeforeStart(run);
-        if (waitsForResume || (!isCurrent && schedule.run() != null)) {
-            // The pause or the other run can last for days, so the interval doubles with each claim that has started no
-            // attempt.
+        if ((startsNextTime && schedule.holdsUntilResume(run)) || (!isCurrent && schedule.run() != null)) {
+            // A pause or another run can last for days, so each claim without an attempt doubles the interval.
             long seconds =
                     (long) Math.min(Math.pow(2, (double) (run.claimNo() - run.attempt())), MAX_SECONDS_BETWEEN_CHECKS);
             return record -> Transitions.release(record, now.plusSeconds(seconds));

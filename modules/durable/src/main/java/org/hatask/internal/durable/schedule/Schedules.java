@@ -169,7 +169,8 @@ public final class Schedules {
         if (change.isPresent() && change.get().newTasks().isEmpty()) {
             Schedule schedule = change.get().schedule();
             TaskRecord run = runs.get(Objects.requireNonNull(schedule.run()).id());
-            if (time != null || schedule.hasRemovedRun() || (run != null && !run.isWaiting())) {
+            boolean cannotStart = run != null && (!run.isWaiting() || schedule.holdsUntilResume(run));
+            if (time != null || schedule.hasRemovedRun() || cannotStart) {
                 throw overlap(task, run);
             }
         }
