@@ -35,7 +35,8 @@ public final class StoreInternals {
     public static TaskStore newStore() {
         return new JdbcTaskStore(
                 new DriverManagerDataSource("jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1"),
-                new JdbcStoreSettings("test", "ha_", "test", 10_000, Duration.ofSeconds(30), false, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "test", "ha_", "test", 10_000, Duration.ofSeconds(30), false, Encryption.NONE, false));
     }
 
     /** Returns whether the node claims tasks without an override of this limit. */

@@ -67,7 +67,8 @@ public final class H2Stores implements AfterEachCallback {
     private JdbcTaskStore open(DataSource dataSource) {
         JdbcTaskStore store = new JdbcTaskStore(
                 dataSource,
-                new JdbcStoreSettings("h2", "ha_", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "h2", "ha_", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE, false));
         opened.add(store);
         store.afterPropertiesSet();
         return store;

@@ -36,18 +36,6 @@ public record JdbcStoreSettings(
         }
     }
 
-    /** Creates the settings of a store that keeps its rows. */
-    public JdbcStoreSettings(
-            String dataSourceName,
-            String prefix,
-            String cluster,
-            int maxPayload,
-            Duration statementTimeout,
-            boolean createTables,
-            Encryption encryption) {
-        this(dataSourceName, prefix, cluster, maxPayload, statementTimeout, createTables, encryption, false);
-    }
-
     public Schema schema() {
         return new Schema(prefix, createTables);
     }

@@ -124,7 +124,8 @@ class DocumentedQueriesTest {
     private static TaskStore open(HikariDataSource pool) {
         JdbcTaskStore store = new JdbcTaskStore(
                 pool,
-                new JdbcStoreSettings("ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false));
         store.afterPropertiesSet();
         new JdbcTemplate(pool).batchUpdate("DELETE FROM ha_task", "DELETE FROM ha_task_history");
         return store;

@@ -132,7 +132,8 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
                         1 << 20,
                         Duration.ofSeconds(30),
                         true,
-                        new Encryption(mode, List.of(keys))));
+                        new Encryption(mode, List.of(keys)),
+                        false));
         opened.add(made);
         made.afterPropertiesSet();
         return made;

@@ -109,7 +109,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE);
+        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE, false);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -334,7 +334,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     private JdbcTaskStore storeOf(String cluster) {
         return open(
                 pool,
-                new JdbcStoreSettings("ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, false));
     }
 
     @Test
@@ -1629,7 +1630,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         JdbcTaskStore store = open(
                 late,
                 new JdbcStoreSettings(
-                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE));
+                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false));
         store.afterPropertiesSet();
 
         reachable.set(true);

@@ -66,7 +66,8 @@ class PgBouncerTest {
         assertThat(before).contains(Map.of("name", "transaction_isolation", "setting", "serializable"));
 
         try (JdbcTaskStore store = new JdbcTaskStore(
-                        pool, new JdbcStoreSettings("app", "ha_", "shop", 1000, PATIENCE, true, Encryption.NONE));
+                        pool,
+                        new JdbcStoreSettings("app", "ha_", "shop", 1000, PATIENCE, true, Encryption.NONE, false));
                 JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
                         pool, new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_", PATIENCE, true))) {
             coordination.start();

@@ -62,7 +62,8 @@ public abstract class ScheduleTableConformanceTest {
     static JdbcTaskStore open(DataSource source, Encryption encryption) {
         JdbcTaskStore store = new JdbcTaskStore(
                 source,
-                new JdbcStoreSettings("ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption));
+                new JdbcStoreSettings(
+                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption, false));
         store.afterPropertiesSet();
         return store;
     }

@@ -41,7 +41,8 @@ final class ScheduleDatabase implements AutoCloseable {
         jdbc = new JdbcTemplate(source);
         JdbcTaskStore real = new JdbcTaskStore(
                 source,
-                new JdbcStoreSettings("ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, Encryption.NONE));
+                new JdbcStoreSettings(
+                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, Encryption.NONE, false));
         real.afterPropertiesSet();
         ScheduleStore schedules = intercept(ScheduleStore.class, real.schedules(), call -> {
             if (Set.of("insert", "change", "update", "updatePage", "delete")
