@@ -3,7 +3,6 @@ package org.hatask.internal.actuator.alert;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -15,14 +14,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.hatask.HaException;
 import org.hatask.internal.config.ConfigurationException;
+import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import shaded.hatask.jackson.core.io.JsonStringEncoder;
-import shaded.hatask.jackson.databind.DeserializationFeature;
 import shaded.hatask.jackson.databind.JsonNode;
-import shaded.hatask.jackson.databind.ObjectMapper;
+import shaded.hatask.jackson.databind.node.MissingNode;
 
 /** Posts messages to a chat. The URL is a secret, so no log line or exception contains it. Immutable. */
 public final class Webhook {
@@ -43,7 +42,8 @@ public final class Webhook {
     public Webhook(String url, String template) {
         this.url = parse(url);
         this.template = template;
-        if (!template.contains(PLACEHOLDER) || !isJson(body("a \"text\""))) {
+        if (!template.contains(PLACEHOLDER)
+                || TaskJson.read(body("a \"text\""), JsonNode.class).isEmpty()) {
             throw new ConfigurationException(
                     "The property ha.alerts.body is not JSON with {text} inside a string.",
                     "Correct it, for example to {\"text\":\"{text}\"}. In YAML, put the value in single quotes.");
@@ -59,17 +59,6 @@ public final class Webhook {
                     "The property ha.alerts.webhook-url is not an http:// or https:// address. Its value is secret, and not shown.",
                     "Copy the address from the chat again, and check that its placeholders have values."
                             + " The host name must not contain an underscore.");
-        }
-    }
-
-    private static boolean isJson(String body) {
-        try {
-            new ObjectMapper()
-                    .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
-                    .readTree(body);
-            return true;
-        } catch (IOException e) {
-            return false;
         }
     }
 
@@ -114,13 +103,9 @@ public final class Webhook {
 
     /** Detects the errors that DingTalk, WeCom and Feishu send with status 200. Other services repeat that status as their code. */
     private static boolean hasErrorCode(String response) {
-        try {
-            JsonNode json = new ObjectMapper().readTree(response);
-            long code = json.path("code").asLong();
-            return json.path("errcode").asLong() != 0 || (code != 0 && code != 200);
-        } catch (IOException e) {
-            return false;
-        }
+        JsonNode json = TaskJson.read(response, JsonNode.class).orElse(MissingNode.getInstance());
+        long code = json.path("code").asLong();
+        return json.path("errcode").asLong() != 0 || (code != 0 && code != 200);
     }
 
     /** Hides the URL and its tokens, which an error page may quote. */
