@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /** Finds the driver's connection behind pools and proxies. The types are named, because all drivers are optional. */
-final class DriverTypes {
+public final class DriverTypes {
 
     private static final List<Class<?>> PHYSICAL =
             load(Dialects.ALL.stream().flatMap(dialect -> dialect.connectionTypes().stream()));
@@ -43,7 +43,8 @@ final class DriverTypes {
         return null;
     }
 
-    private static List<Class<?>> load(Stream<String> names) {
+    /** Loads those of the named types that are on the class path. */
+    public static List<Class<?>> load(Stream<String> names) {
         ClassLoader loader = DriverTypes.class.getClassLoader();
         return names.filter(name -> ClassUtils.isPresent(name, loader))
                 .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))

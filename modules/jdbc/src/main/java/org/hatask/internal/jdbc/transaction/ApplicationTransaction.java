@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.transaction.TransactionScope;
+import org.hatask.internal.jdbc.DriverTypes;
 import org.hatask.internal.jdbc.SqlCallback;
 import org.hatask.internal.jdbc.SqlSession;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
@@ -42,12 +43,9 @@ public final class ApplicationTransaction {
             .allMatch(name -> ClassUtils.isPresent(name, ApplicationTransaction.class.getClassLoader()));
 
     /** The data sources that choose among several databases, for example one per tenant. */
-    private static final List<Class<?>> ROUTERS = Stream.of(
-                    "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
-                    "com.baomidou.dynamic.datasource.ds.AbstractRoutingDataSource")
-            .filter(name -> ClassUtils.isPresent(name, ApplicationTransaction.class.getClassLoader()))
-            .<Class<?>>map(name -> ClassUtils.resolveClassName(name, ApplicationTransaction.class.getClassLoader()))
-            .toList();
+    private static final List<Class<?>> ROUTERS = DriverTypes.load(Stream.of(
+            "org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource",
+            "com.baomidou.dynamic.datasource.ds.AbstractRoutingDataSource"));
 
     private static final Logger log = LoggerFactory.getLogger(ApplicationTransaction.class);
 
