@@ -13,6 +13,7 @@ import org.hatask.TaskState;
 import org.hatask.internal.text.OneLine;
 import org.hatask.internal.value.DurableTaskValue;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.Assert;
 
 /**
  * Holds the stored state of a durable task, which is a stored call of a task method. A store persists all components
@@ -114,23 +115,18 @@ public record TaskRecord(
         Objects.requireNonNull(arguments);
         // These texts come from a store and reach the log. Identifiers must stay exact, so they are rejected instead of
         // cleaned.
-        check(
+        Assert.isTrue(
                 OneLine.isClean(id)
                         && OneLine.isClean(task)
                         && unreadableOn.stream().allMatch(OneLine::isClean),
                 "its id, its name or an incarnation contains a control character");
         submittedBy = OneLine.of(submittedBy);
         progress = progress == null ? null : OneLine.of(progress);
-        check((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
-        check(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
-        check(batch == null || !batch.provisional() || state == TaskState.STAGED, "it is provisional but not STAGED");
-        check(state.isFinished() == (endedAt != null), "its end time does not match its state");
-    }
-
-    private static void check(boolean valid, String problem) {
-        if (!valid) {
-            throw new IllegalArgumentException(problem);
-        }
+        Assert.isTrue((state == TaskState.RUNNING) == (lease != null), "its lease does not match its state");
+        Assert.isTrue(state != TaskState.RUNNING || !attempts.isEmpty(), "it is RUNNING but has no attempt");
+        Assert.isTrue(
+                batch == null || !batch.provisional() || state == TaskState.STAGED, "it is provisional but not STAGED");
+        Assert.isTrue(state.isFinished() == (endedAt != null), "its end time does not match its state");
     }
 
     /**
