@@ -64,6 +64,7 @@ import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
+import org.springframework.util.Assert;
 import shaded.hatask.jackson.core.JsonGenerator;
 import shaded.hatask.jackson.core.JsonParser;
 import shaded.hatask.jackson.core.JsonToken;
@@ -301,23 +302,17 @@ public final class JdkValues {
     }
 
     private static String text(JsonParser json) throws IOException {
-        if (!json.hasToken(JsonToken.VALUE_STRING)) {
-            throw new IllegalArgumentException("not a string");
-        }
+        Assert.isTrue(json.hasToken(JsonToken.VALUE_STRING), "not a string");
         return json.getText();
     }
 
     private static Locale locale(String tag) {
-        if (tag.length() > ScalarShape.MAX_LENGTH) {
-            throw new IllegalArgumentException("language tag too long");
-        }
+        Assert.isTrue(tag.length() <= ScalarShape.MAX_LENGTH, "language tag too long");
         return Locale.forLanguageTag(tag);
     }
 
     private static char character(String text) {
-        if (text.length() != 1) {
-            throw new IllegalArgumentException("not a single character");
-        }
+        Assert.isTrue(text.length() == 1, "not a single character");
         return text.charAt(0);
     }
 
@@ -361,13 +356,9 @@ public final class JdkValues {
     }
 
     private static <T extends Number> T parseBig(String digits, Function<String, T> parser) {
-        if (digits.length() > MAX_DIGITS) {
-            throw new IllegalArgumentException("too many digits");
-        }
+        Assert.isTrue(digits.length() <= MAX_DIGITS, "too many digits");
         T number = parser.apply(digits);
-        if (hasHugeExponent(number)) {
-            throw new IllegalArgumentException("exponent too large");
-        }
+        Assert.isTrue(!hasHugeExponent(number), "exponent too large");
         return number;
     }
 
@@ -436,9 +427,7 @@ public final class JdkValues {
 
     @SuppressWarnings("TypeParameterUnusedInFormals") // The reader has checked the type of the part.
     private static <P> P onlyPart(@Nullable Object[] parts) {
-        if (parts.length > 1) {
-            throw new IllegalArgumentException("parts would be lost");
-        }
+        Assert.isTrue(parts.length <= 1, "parts would be lost");
         return get(parts, 0);
     }
 
