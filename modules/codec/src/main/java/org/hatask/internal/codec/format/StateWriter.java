@@ -226,29 +226,23 @@ public final class StateWriter {
         Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
         if (earlierNumber != null) {
             writeReference(earlierNumber, position, shape, isTypeImplied);
-        } else if (shape.hasMembers()) {
-            startObject();
-            if (!isTypeImplied) {
-                writeType(position, shape);
-            }
-            errorDepth += errorDepthIncrement;
-            shape.write(this, value);
-            errorDepth -= errorDepthIncrement;
-            json.writeEndObject();
-        } else if (PackedNumbers.isPacked(value)) {
-            startObject();
-            if (!isTypeImplied) {
-                writeType(position, shape);
-            }
-            PackedNumbers.write(json, value);
-            json.writeEndObject();
-        } else if (isTypeImplied) {
+        } else if (isTypeImplied && !shape.hasMembers() && !PackedNumbers.isPacked(value)) {
             shape.write(this, value);
         } else {
             startObject();
-            writeType(position, shape);
-            json.writeFieldName(VALUE);
-            shape.write(this, value);
+            if (!isTypeImplied) {
+                writeType(position, shape);
+            }
+            if (shape.hasMembers()) {
+                errorDepth += errorDepthIncrement;
+                shape.write(this, value);
+                errorDepth -= errorDepthIncrement;
+            } else if (PackedNumbers.isPacked(value)) {
+                PackedNumbers.write(json, value);
+            } else {
+                json.writeFieldName(VALUE);
+                shape.write(this, value);
+            }
             json.writeEndObject();
         }
     }
