@@ -14,12 +14,8 @@ final class TaskIds {
     /** The leading bit gives all ids the same length. */
     private BigInteger last = new BigInteger(RANDOM_BITS, new SecureRandom()).setBit(RANDOM_BITS);
 
-    String next() {
-        return nextNumber().toString(Character.MAX_RADIX);
-    }
-
-    private synchronized BigInteger nextNumber() {
+    synchronized String next() {
         last = last.add(BigInteger.ONE);
-        return last;
+        return last.toString(Character.MAX_RADIX);
     }
 }
