@@ -1,10 +1,11 @@
 package org.hatask.internal.jdbc.rows;
 
-import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.hatask.internal.durable.model.Avoidance;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.StringUtils;
 
 /**
  * Defines the text of the column {@code failed_on}, such as {@code ,n1,,n2,}. The ids are sorted, and each has its own commas. So one
@@ -20,9 +21,7 @@ public final class NodeList {
     }
 
     static Set<String> read(@Nullable String text) {
-        return text == null
-                ? Set.of()
-                : Arrays.stream(text.split(",")).filter(id -> !id.isEmpty()).collect(Collectors.toSet());
+        return Set.copyOf(List.of(StringUtils.tokenizeToStringArray(text, ",", false, true)));
     }
 
     /** Returns the pattern for {@code LIKE ... ESCAPE '!'} that matches the lists with all of these nodes. */
