@@ -7,13 +7,10 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.hatask.NodeHealthChangedEvent;
 import org.hatask.TaskReassignedEvent;
-import org.hatask.internal.actuator.report.GroupReporter;
 import org.hatask.internal.actuator.report.HaReport;
-import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
@@ -101,27 +98,6 @@ public final class RecentEvents implements ClusterListener {
                     before.master().nodeId(),
                     "is no longer master, epoch " + before.master().epoch() + " has ended; there is no master");
         }
-        // Epoch 0 means that this node has seen no assignment of partitions yet. The first one is not a takeover.
-        if (before.assignment().lastEpoch() != 0) {
-            recordGroupTakeovers(before.assignment(), after.assignment());
-        }
-    }
-
-    /**
-     * Records the partitions of groups that got a new master without a hand-over, for example after a crash. Planned
-     * hand-overs are routine rebalancing and are not recorded.
-     */
-    private void recordGroupTakeovers(Assignment before, Assignment after) {
-        Map<String, Map<String, Integer>> takeovers = new TreeMap<>();
-        after.newMastersSince(before).forEach((partition, master) -> {
-            if (!master.equals(before.state(partition).next())) {
-                takeovers
-                        .computeIfAbsent(master.nodeId(), any -> new TreeMap<>())
-                        .merge(partition.group(), 1, Integer::sum);
-            }
-        });
-        takeovers.forEach((node, groups) ->
-                add(HaReport.EventKind.MASTER, node, "took over " + GroupReporter.formatGroups(groups)));
     }
 
     private void recordJoin(Node node, ClusterView before) {

@@ -8,7 +8,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -86,22 +85,6 @@ class RecentEventsTest {
                         "STATE n2 is about to stop",
                         "LEFT n2 shut down gracefully",
                         "NO_MASTER n1 is no longer master, epoch 1 has ended; there is no master");
-    }
-
-    @Test
-    void takeoversAreRecordedButPlannedHandOversAreNot() {
-        Leader first = new Leader("n1", "a", 1);
-        Leader second = new Leader("n2", "b", 1);
-        PartitionState led = new PartitionState(first, 1, null, null);
-        assign(1, List.of(led, led, led.withNext(second, null)), List.of(led));
-        assign(2, List.of(led, led, new PartitionState(second, 2, null, null)), List.of(led));
-        assign(
-                3,
-                Collections.nCopies(3, new PartitionState(second, 3, null, null)),
-                List.of(new PartitionState(second, 3, null, null)));
-
-        assertThat(recorded()).last().isEqualTo("MASTER n2 took over accounts (2), imports");
-        assertThat(recorded()).filteredOn(event -> event.startsWith("MASTER")).hasSize(1);
     }
 
     private void assign(long epoch, List<PartitionState> accounts, List<PartitionState> imports) {
