@@ -198,7 +198,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
         CompletableFuture<Void> stopped = allStopped();
         ready = new CompletableFuture<>();
         runners.forEach((partition, runner) -> {
-            if (!runner.isStopRequested()) {
+            if (!runner.stopRequested.isDone()) {
                 onGained(partition, runner.epoch);
             }
         });

@@ -63,7 +63,7 @@ final class MastershipRunner {
     private final ComponentHost host;
 
     /** Completes with the time at which running invocations are interrupted. */
-    private final CompletableFuture<Long> stopRequested = new CompletableFuture<>();
+    final CompletableFuture<Long> stopRequested = new CompletableFuture<>();
 
     private final CompletableFuture<Void> readyForDrain = new CompletableFuture<>();
     private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -348,10 +348,6 @@ final class MastershipRunner {
             }
         }
         return stopped;
-    }
-
-    boolean isStopRequested() {
-        return stopRequested.isDone();
     }
 
     boolean isAborted() {
