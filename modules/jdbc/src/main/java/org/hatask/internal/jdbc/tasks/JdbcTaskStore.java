@@ -433,9 +433,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public Optional<TaskChange> change(String id, UnaryOperator<TaskRecord> rule) {
         // In a transaction, a connection that may wait for a lock can be unavailable. Only a locked row needs one.
         if (connections.forShortWork() != connections) {
-            boolean hasEffect = find(List.of(id)).stream().anyMatch(task -> rule.apply(task) != task);
-            List<TaskChange> changes = hasEffect ? change(List.of(id), rule) : List.of();
-            if (!hasEffect || !changes.isEmpty()) {
+            List<TaskChange> changes = change(List.of(id), rule);
+            if (!changes.isEmpty() || find(List.of(id)).stream().allMatch(task -> rule.apply(task) == task)) {
                 return changes.stream().findFirst();
             }
         }
