@@ -25,9 +25,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class ArgumentChanges {
 
-    /** Checks nothing. */
-    public static final ArgumentChanges IGNORED = new ArgumentChanges(null, () -> 0);
-
     private static final Logger log = LoggerFactory.getLogger(ArgumentChanges.class);
 
     /** The budget of a task grows by one unit of time in this many units: checks take 0.5% of one processor. */

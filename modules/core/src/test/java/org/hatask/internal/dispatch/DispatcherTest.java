@@ -97,7 +97,7 @@ class DispatcherTest {
                 System::nanoTime,
                 TaskObserver.NONE,
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep());
         LinkTransport transport = mock(LinkTransport.class, withSettings().stubOnly());

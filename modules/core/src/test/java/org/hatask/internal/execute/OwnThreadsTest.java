@@ -87,7 +87,7 @@ class OwnThreadsTest {
                 nanos::get,
                 new RecordingObserver(),
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep());
         executor.masterAdmission().open(1);

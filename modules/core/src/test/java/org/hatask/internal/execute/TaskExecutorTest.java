@@ -162,7 +162,7 @@ class TaskExecutorTest {
                 this::nanoTime,
                 recorder,
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 idleSleep);
     }
@@ -1187,7 +1187,7 @@ class TaskExecutorTest {
                     System::nanoTime,
                     TaskObserver.NONE,
                     CallerContext.NONE,
-                    ArgumentChanges.IGNORED,
+                    new ArgumentChanges(null, () -> 0),
                     () -> false,
                     new IdleSleep());
             List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
@@ -1302,7 +1302,7 @@ class TaskExecutorTest {
                 nanos::get,
                 recorder,
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep())) {
             Attempt own = new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, LONG.toNanos(), "n1");

@@ -82,7 +82,7 @@ class StuckTaskWatchdogTest {
                 nanos::get,
                 TaskObserver.NONE,
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep());
         watchdog = new StuckTaskWatchdog(executor, () -> "n1", (task, node) -> blamed);

@@ -92,7 +92,7 @@ class MasterRoleTest {
             System::nanoTime,
             TaskObserver.NONE,
             CallerContext.NONE,
-            ArgumentChanges.IGNORED,
+            new ArgumentChanges(null, () -> 0),
             () -> false,
             new IdleSleep());
     private final GenericApplicationContext context = new GenericApplicationContext();

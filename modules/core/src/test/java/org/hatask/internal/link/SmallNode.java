@@ -74,7 +74,7 @@ final class SmallNode {
                 System::nanoTime,
                 TaskObserver.NONE,
                 CallerContext.NONE,
-                ArgumentChanges.IGNORED,
+                new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep());
         TcpConnector connector = new TcpConnector(settings, null);
