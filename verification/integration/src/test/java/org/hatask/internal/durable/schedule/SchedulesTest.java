@@ -913,7 +913,9 @@ class SchedulesTest {
 
         node.pause("dunning", "ann", true);
         assertThat(secondsBetweenChecks(database.task(renewal.id()), 3)).containsExactly(1L, 2L, 4L);
-        assertThatThrownBy(() -> node.runNow("dunning", "ann", null)).hasMessageContaining("waits to start");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> node.run("dunning", "ann", null))
+                .withMessageContaining("waits to start");
         node.pause("dunning", "ann", false);
 
         assertNextRun(at("02T02:00"), "[10]");
