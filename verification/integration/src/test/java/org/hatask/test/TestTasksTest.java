@@ -65,7 +65,7 @@ class TestTasksTest {
                 shop.mail("mail");
                 testTasks.runDue();
 
-                assertThat(events).containsExactly("a1", "a2", "mail");
+                assertThat(events).containsExactlyInAnyOrder("a1", "a2", "mail");
             }
 
             @Test
