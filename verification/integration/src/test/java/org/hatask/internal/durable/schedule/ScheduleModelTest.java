@@ -271,7 +271,7 @@ class ScheduleModelTest {
         private void poll() {
             steps.add("poll");
             node.scheduler.poll(List.of());
-            if (run != null && run.lastAttempt().wasInterruptedOrLost()) {
+            if (run != null && run.lastAttempt() != null && run.lastAttempt().wasInterruptedOrLost()) {
                 assertThat(database.task(run.id()).state())
                         .as("an interrupted run")
                         .isEqualTo(TaskState.PENDING);
