@@ -95,7 +95,7 @@ public final class SymmetricState {
         }
     }
 
-    public static byte[] sha256(byte[]... parts) {
+    private static byte[] sha256(byte[]... parts) {
         try {
             MessageDigest digest = MessageDigest.getInstance("SHA-256");
             for (byte[] part : parts) {

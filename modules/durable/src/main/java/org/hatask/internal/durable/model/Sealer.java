@@ -11,9 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
+import javax.crypto.Mac;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
-import org.hatask.internal.link.noise.SymmetricState;
 
 /**
  * Encrypts and authenticates stored values with the keys of the cluster. Thread-safe.
@@ -96,6 +96,13 @@ public final class Sealer {
 
     /** Returns the HMAC-SHA256 of a text. */
     public static byte[] hmac(byte[] key, String text) {
-        return SymmetricState.hmac(key, text.getBytes(StandardCharsets.UTF_8));
+        try {
+            Mac mac = Mac.getInstance("HmacSHA256");
+            mac.init(new SecretKeySpec(key, "HmacSHA256"));
+            return mac.doFinal(text.getBytes(StandardCharsets.UTF_8));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException(
+                    "HmacSHA256 is not available in this JVM; check the installed security providers", e);
+        }
     }
 }
