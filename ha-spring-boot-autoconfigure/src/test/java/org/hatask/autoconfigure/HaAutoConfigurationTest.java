@@ -172,10 +172,10 @@ class HaAutoConfigurationTest {
                             .find("desk.any")
                             .orElseThrow();
                     assertThat(any.retry().maxAttempts()).isEqualTo(5);
-                    assertThat(any.timeout()).isEqualTo(Duration.ofSeconds(3));
-                    assertThat(any.slowAfter()).isEqualTo(Duration.ofMillis(200));
-                    assertThat(any.onNodeLoss()).isEqualTo(NodeLoss.FAIL);
-                    assertThat(any.role()).isEqualTo(Role.WORKER);
+                    assertThat(any.direct().timeout()).isEqualTo(Duration.ofSeconds(3));
+                    assertThat(any.direct().slowAfter()).isEqualTo(Duration.ofMillis(200));
+                    assertThat(any.retry().onNodeLoss()).isEqualTo(NodeLoss.FAIL);
+                    assertThat(any.placement().role()).isEqualTo(Role.WORKER);
                 });
     }
 
@@ -190,7 +190,7 @@ class HaAutoConfigurationTest {
                 .withPropertyValues(properties)
                 .run(context -> {
                     TaskRegistry tasks = context.getBean(Engine.class).tasks();
-                    assertThat(tasks.find("desk.any").orElseThrow().slowAfterAlone())
+                    assertThat(tasks.find("desk.any").orElseThrow().direct().slowAfterAlone())
                             .hasSeconds(seconds);
                 });
     }
@@ -201,9 +201,17 @@ class HaAutoConfigurationTest {
                 .withPropertyValues("ha.dispatch.balance=least-active", "ha.tasks.[desk.any].balance=local-first")
                 .run(context -> {
                     TaskRegistry tasks = context.getBean(Engine.class).tasks();
-                    assertThat(tasks.find("desk.any").orElseThrow().balance().strategy())
+                    assertThat(tasks.find("desk.any")
+                                    .orElseThrow()
+                                    .placement()
+                                    .balance()
+                                    .strategy())
                             .isEqualTo(Balance.LOCAL_FIRST);
-                    assertThat(tasks.find("desk.master").orElseThrow().balance().strategy())
+                    assertThat(tasks.find("desk.master")
+                                    .orElseThrow()
+                                    .placement()
+                                    .balance()
+                                    .strategy())
                             .isEqualTo(Balance.LEAST_ACTIVE);
                 });
     }

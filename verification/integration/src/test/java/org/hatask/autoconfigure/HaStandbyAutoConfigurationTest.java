@@ -428,7 +428,7 @@ class HaStandbyAutoConfigurationTest {
         anyTopology.withUserConfiguration(WithScopes.class).run(context -> {
             assertThat(context).hasNotFailed();
             assertThat(context.getBean(Engine.class).tasks().all())
-                    .extracting(TaskDefinition::name, TaskDefinition::beanName)
+                    .extracting(TaskDefinition::name, task -> task.signature().beanName())
                     .containsExactly(tuple("per.call", "perCall"), tuple("perCall.tick", "perCall"));
             // Calls to the target bean are dispatched too.
             PerCall bean = context.getBean("scopedTarget.perCall", PerCall.class);

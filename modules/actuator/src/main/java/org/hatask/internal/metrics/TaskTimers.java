@@ -49,7 +49,9 @@ public final class TaskTimers implements TaskObserver {
 
     private TaskMeters meters(TaskDefinition task) {
         return metersByTask.computeIfAbsent(
-                task.name(), name -> new TaskMeters(registry, name, Meters.tag(task.role())));
+                task.name(),
+                name -> new TaskMeters(
+                        registry, name, Meters.tag(task.placement().role())));
     }
 
     /** Measures one call. The dispatcher never invokes the methods of one instance concurrently. */

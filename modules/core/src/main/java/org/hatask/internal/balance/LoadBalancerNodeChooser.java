@@ -30,7 +30,8 @@ public final class LoadBalancerNodeChooser implements NodeChooser {
         if (candidates.size() == 1) {
             return Optional.of(candidates.get(0));
         }
-        BalancedCall call = new BalancedCall(task.name(), task.balance().strategy(), key, candidates);
+        BalancedCall call =
+                new BalancedCall(task.name(), task.placement().balance().strategy(), key, candidates);
         CompletableFuture<Response<ServiceInstance>> response =
                 Mono.from(balancer.get().choose(new DefaultRequest<>(call))).toFuture();
         if (!response.isDone()) {

@@ -44,7 +44,9 @@ public final class MissingLinks {
             return null;
         }
         List<TaskDefinition> blocked = tasks.stream()
-                .filter(task -> !task.isDurable() && !task.scheduled() && task.offRole() == OffRole.FORWARD)
+                .filter(task -> !task.isDurable()
+                        && !task.schedule().isDeclared()
+                        && task.placement().offRole() == OffRole.FORWARD)
                 .filter(task -> isBlocked(view, task, uncallable))
                 .toList();
         if (blocked.isEmpty()) {
@@ -54,18 +56,22 @@ public final class MissingLinks {
                 blocked.stream().map(TaskDefinition::name).sorted().toList(),
                 self.links() == NodeLinks.NONE,
                 describe(self, uncallable),
-                blocked.stream().allMatch(task -> task.role() == Role.ALL)
+                blocked.stream().allMatch(task -> task.placement().role() == Role.ALL)
                         ? "Give every node a web server or ha.link.port, ha.link.enabled=true and ha.security.key, or exclude the nodes without links with @HaTask(requires)"
-                        : remedy(self, blocked.stream().allMatch(task -> isPartitioned(view, task.group()))));
+                        : remedy(
+                                self,
+                                blocked.stream()
+                                        .allMatch(task -> isPartitioned(
+                                                view, task.placement().group()))));
     }
 
     private static boolean isBlocked(ClusterView view, TaskDefinition task, List<Node> uncallable) {
-        if (task.role() == Role.ALL) {
+        if (task.placement().role() == Role.ALL) {
             return RoleRouter.recipients(view, task).stream()
                     .anyMatch(node -> node.state() != NodeState.DRAINING && uncallable.contains(node));
         }
-        if (task.role() == Role.MASTER && !task.group().isEmpty()) {
-            return view.assignment().groups().getOrDefault(task.group(), List.of()).stream()
+        if (task.placement().role() == Role.MASTER && !task.placement().group().isEmpty()) {
+            return view.assignment().groups().getOrDefault(task.placement().group(), List.of()).stream()
                     .map(Assignment.PartitionState::master)
                     .anyMatch(master -> master != null && uncallable.stream().anyMatch(master::is));
         }
@@ -84,7 +90,7 @@ public final class MissingLinks {
         Node self = view.self();
         List<Node> candidates = RoleRouter.candidates(view, task, partition);
         if (candidates.isEmpty()
-                || task.offRole() != OffRole.FORWARD
+                || task.placement().offRole() != OffRole.FORWARD
                 || mayGetNodeSoon(view, task, partition, elected)) {
             return Optional.empty();
         }
@@ -92,16 +98,17 @@ public final class MissingLinks {
                 RoleRouter.exclusionReason(view, self, task, partition), "the node is not a member");
         return Optional.of("Node " + self.id() + " cannot execute the task, because " + ownReason
                 + ". It cannot send the call to another node: " + describe(self, candidates) + ". "
-                + remedy(self, isPartitioned(view, task.group())) + ".");
+                + remedy(self, isPartitioned(view, task.placement().group())) + ".");
     }
 
     private static boolean mayGetNodeSoon(ClusterView view, TaskDefinition task, Partition partition, boolean elected) {
         Node self = view.self();
         if (!view.isJoined()) {
-            return self.mayBecomeMaster() || (self.canReceiveTasks() && task.role() != Role.MASTER);
+            return self.mayBecomeMaster()
+                    || (self.canReceiveTasks() && task.placement().role() != Role.MASTER);
         }
         // A master without links hands over to a node that accepts links.
-        return task.role() == Role.MASTER
+        return task.placement().role() == Role.MASTER
                 && self.links() != NodeLinks.NONE
                 && (!partition.isCluster() || (elected && !isMasterAppointed(view)))
                 && view.members().stream().anyMatch(node -> node.acceptsLinks() && node.mayBecomeMaster());

@@ -38,18 +38,19 @@ public final class RoleRouter {
     /** Returns the candidates for the task's role that have its labels. */
     public static List<Node> candidates(ClusterView view, TaskDefinition task, Partition partition) {
         return filter(
-                candidates(view, task.role(), partition),
+                candidates(view, task.placement().role(), partition),
                 node -> task.labelsMissingOn(node).isEmpty());
     }
 
     /** Returns the labels for lack of which no member can execute the task. Empty if labels are not the obstacle. */
     public static Set<String> missingLabels(ClusterView view, TaskDefinition task) {
-        if (task.role() == Role.MASTER) {
-            return view.labelsMissingForGroup(task.group());
+        if (task.placement().role() == Role.MASTER) {
+            return view.labelsMissingForGroup(task.placement().group());
         }
-        List<Set<String>> missing = compatible(candidates(view, task.role(), Partition.CLUSTER), task).stream()
-                .map(task::labelsMissingOn)
-                .toList();
+        List<Set<String>> missing =
+                compatible(candidates(view, task.placement().role(), Partition.CLUSTER), task).stream()
+                        .map(task::labelsMissingOn)
+                        .toList();
         return missing.stream().anyMatch(Set::isEmpty)
                 ? Set.of()
                 : missing.stream().flatMap(Set::stream).collect(Collectors.toSet());
@@ -85,8 +86,8 @@ public final class RoleRouter {
     public static List<Node> lastResort(ClusterView view, TaskDefinition task, boolean nested) {
         List<Node> draining = compatible(view.members(), task).stream()
                 .filter(node -> node.state() == NodeState.DRAINING || (nested && node.state() == NodeState.DRAINED))
-                .filter(node ->
-                        node.acceptsTasks() && RoleRule.allowsByView(view, node, task.role(), Partition.CLUSTER))
+                .filter(node -> node.acceptsTasks()
+                        && RoleRule.allowsByView(view, node, task.placement().role(), Partition.CLUSTER))
                 .filter(node ->
                         view.self().canCall(node) && task.labelsMissingOn(node).isEmpty())
                 .toList();
@@ -100,21 +101,23 @@ public final class RoleRouter {
 
     /** Returns whether a node other than this one is up and can execute the task. Ignores the partitions of keys. */
     public static boolean anotherNodeCanExecute(ClusterView view, TaskDefinition task) {
-        return compatible(candidates(view, task, view.partition(task.group(), null)), task).stream()
+        return compatible(candidates(view, task, view.partition(task.placement().group(), null)), task).stream()
                 .anyMatch(node -> !node.isSameProcessAs(view.self()));
     }
 
     /** Returns the reason by id for each member that may not execute the task for any key. */
     public static Map<String, String> exclusionReasons(ClusterView view, TaskDefinition task) {
-        int partitions =
-                view.assignment().groups().getOrDefault(task.group(), List.of()).size();
+        int partitions = view.assignment()
+                .groups()
+                .getOrDefault(task.placement().group(), List.of())
+                .size();
         Map<String, String> reasons = new TreeMap<>();
         for (Node node : view.members()) {
             Partition partition = IntStream.range(0, partitions)
-                    .mapToObj(number -> new Partition(task.group(), number))
+                    .mapToObj(number -> new Partition(task.placement().group(), number))
                     .filter(each -> view.isMaster(node, each))
                     .findFirst()
-                    .orElseGet(() -> view.partition(task.group(), null));
+                    .orElseGet(() -> view.partition(task.placement().group(), null));
             String reason = exclusionReason(view, node, task, partition);
             if (reason != null) {
                 reasons.put(node.id(), reason);
@@ -126,27 +129,27 @@ public final class RoleRouter {
     /** Returns why a member may not execute the task, as a clause for a message, or null if the member may. */
     public static @Nullable String exclusionReason(
             ClusterView view, Node node, TaskDefinition task, Partition partition) {
-        if (!node.acceptsTasks() && task.role() != Role.ALL) {
+        if (!node.acceptsTasks() && task.placement().role() != Role.ALL) {
             return "the node does not accept tasks (ha.node.accepts-tasks=false)";
         }
-        if (!acceptsCalls(node, task.role())) {
+        if (!acceptsCalls(node, task.placement().role())) {
             return "the node's state is " + node.state();
         }
-        Set<String> missingLabels = task.group().isEmpty()
+        Set<String> missingLabels = task.placement().group().isEmpty()
                 ? task.labelsMissingOn(node)
-                : node.missingLabels().ofGroup(task.group());
+                : node.missingLabels().ofGroup(task.placement().group());
         if (!missingLabels.isEmpty()) {
             return "the node lacks " + Labels.describe(missingLabels);
         }
-        if (!RoleRule.allowsByView(view, node, task.role(), partition)) {
-            return task.role() == Role.MASTER
+        if (!RoleRule.allowsByView(view, node, task.placement().role(), partition)) {
+            return task.placement().role() == Role.MASTER
                     ? "the task requires the master of " + partition + ", and the node is not that master"
                     : "the task requires a worker, and the node is the master";
         }
         if (!task.isStored() && !view.self().canCall(node)) {
             return MissingLinks.describe(view.self(), List.of(node));
         }
-        return node.findIncompatibility(task.name(), task.signature())
+        return node.findIncompatibility(task.name(), task.signature().text())
                 .map(incompatibility -> "the node " + incompatibility)
                 .orElse(null);
     }
@@ -155,7 +158,8 @@ public final class RoleRouter {
     public static List<Node> compatible(List<Node> candidates, TaskDefinition task) {
         return filter(
                 candidates,
-                node -> node.findIncompatibility(task.name(), task.signature()).isEmpty());
+                node -> node.findIncompatibility(task.name(), task.signature().text())
+                        .isEmpty());
     }
 
     public static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
@@ -168,7 +172,9 @@ public final class RoleRouter {
     public static String describeIncompatibilities(
             ClusterView view, List<Node> candidates, TaskDefinition task, Partition partition) {
         return candidates.stream()
-                .flatMap(node -> node.findIncompatibility(task.name(), task.signature()).stream()
+                .flatMap(node -> node
+                        .findIncompatibility(task.name(), task.signature().text())
+                        .stream()
                         .map(incompatibility -> (view.isMaster(node, partition) ? "the master " : "node ") + node.id()
                                 + " " + incompatibility))
                 .collect(Collectors.joining(", "));
@@ -176,7 +182,7 @@ public final class RoleRouter {
 
     /** Describes in full sentences why there is no candidate, with a remedy if there is one. */
     public static String describeNoCandidate(ClusterView view, TaskDefinition task, Partition partition) {
-        Role role = task.role();
+        Role role = task.placement().role();
         if (view.members().isEmpty()) {
             return "This node has not joined the cluster. See the log and /actuator/health for the state of the"
                     + " coordination store.";
@@ -184,7 +190,9 @@ public final class RoleRouter {
         Set<String> missingLabels = missingLabels(view, task);
         if (!missingLabels.isEmpty()) {
             return switch (role) {
-                        case MASTER -> "No node that may become master of group " + task.group();
+                        case MASTER ->
+                            "No node that may become master of group "
+                                    + task.placement().group();
                         case WORKER -> "No available node other than the master";
                         default -> "No available node";
                     }

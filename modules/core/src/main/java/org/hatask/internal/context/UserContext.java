@@ -138,7 +138,7 @@ public final class UserContext implements CallerContext {
         } catch (AccessDeniedException e) {
             // A failure handler runs without the rejected user. Otherwise the rejection of a task could never be
             // handled.
-            if (task.parameterTypes().equals(List.of(FailedTask.class))) {
+            if (task.signature().parameterTypes().equals(List.of(FailedTask.class))) {
                 return null;
             }
             throw e;

@@ -79,7 +79,7 @@ public final class Coroutines {
         if (task.isDurable() && Schedulers.isInNonBlockingThread()) {
             call = onIoThread(call, caller);
         }
-        if (task.resultType() == void.class) {
+        if (task.signature().resultType() == void.class) {
             return call.thenReturn(Unit.INSTANCE);
         }
         if (!KotlinDetector.isInlineClass(resultClass(task))) {
@@ -103,7 +103,7 @@ public final class Coroutines {
     }
 
     private static Class<?> resultClass(TaskDefinition task) {
-        return ResolvableType.forType(task.resultType()).toClass();
+        return ResolvableType.forType(task.signature().resultType()).toClass();
     }
 
     /** Runs a task's function like {@link #run}, and returns the result in the form that the codec expects. */
@@ -111,13 +111,13 @@ public final class Coroutines {
             TaskDefinition task, Method method, Object bean, @Nullable Object[] arguments, Context reactorContext)
             throws InterruptedException, InvocationTargetException {
         Object result = run(method, bean, arguments, new ReactorContext(reactorContext));
-        if (task.resultType() == void.class) {
+        if (task.signature().resultType() == void.class) {
             return null;
         }
         Class<?> type = resultClass(task);
         if (!KotlinDetector.isInlineClass(type)
                 || type.isInstance(result)
-                || (result == null && returnsNullable(task.method()))) {
+                || (result == null && returnsNullable(task.signature().method()))) {
             return result;
         }
         Method box = ClassUtils.getMethod(type, "box-impl", (Class<?>[]) null);

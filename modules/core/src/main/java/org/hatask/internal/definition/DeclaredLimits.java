@@ -49,7 +49,10 @@ record DeclaredLimits(String name, List<TaskDefinition> tasks, LimitSettings con
         for (TaskDefinition other : tasks) {
             if (other.flow().limit() != null
                     && own(other).name().equals(name)
-                    && (other.isStored() || !other.group().equals(direct.group()))) {
+                    && (other.isStored()
+                            || !other.placement()
+                                    .group()
+                                    .equals(direct.placement().group()))) {
                 throw new InvalidTaskException(
                         "The direct task '" + direct + "' cannot share the order of limit '" + name + "' with task '"
                                 + other + "', which "
@@ -105,7 +108,7 @@ record DeclaredLimits(String name, List<TaskDefinition> tasks, LimitSettings con
     }
 
     private void checkKey(TaskDefinition task, boolean perKey, boolean ordered) {
-        if (ordered && task.scheduled()) {
+        if (ordered && task.schedule().isDeclared()) {
             throw invalid(
                     "is ordered, but task '" + task + "' is @Scheduled, and scheduled runs have no key",
                     "Remove ordered = true. To run one task at a time, set concurrency = 1.");

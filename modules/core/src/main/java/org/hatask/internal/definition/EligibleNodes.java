@@ -15,7 +15,7 @@ public final class EligibleNodes {
         return view.members().stream()
                 .filter(node -> node.canReceiveTasks()
                         && task.labelsMissingOn(node).isEmpty()
-                        && RoleRule.allowsByView(view, node, task.role(), partition(task))
+                        && RoleRule.allowsByView(view, node, task.placement().role(), partition(task))
                         && node.mayHaveTask(task.name()));
     }
 
@@ -26,6 +26,8 @@ public final class EligibleNodes {
 
     /** Returns the partition of a task. The index is always 0, because groups with several partitions cannot have durable tasks. */
     public static Partition partition(TaskDefinition task) {
-        return task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), 0);
+        return task.placement().group().isEmpty()
+                ? Partition.CLUSTER
+                : new Partition(task.placement().group(), 0);
     }
 }

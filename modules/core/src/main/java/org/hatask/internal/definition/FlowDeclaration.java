@@ -3,7 +3,6 @@ package org.hatask.internal.definition;
 import static java.util.Objects.requireNonNullElse;
 
 import java.util.Set;
-import java.util.function.UnaryOperator;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.Role;
@@ -13,17 +12,15 @@ import org.hatask.internal.definition.TaskOverride.LimitProperties;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads and validates the priority and the limit of one task. {@link DeclaredLimits} makes the checks that involve several tasks.
- *
- * @param where names the method and its bean in error messages
- * @param task the name of the task
- */
-record FlowDeclaration(String where, String task) {
+/** Reads and validates the priority, the limit and the slots of one task. {@link DeclaredLimits} makes the checks that involve several tasks. */
+record FlowDeclaration(Declaration task) {
 
     private static final int MAX_NAME_LENGTH = 100;
+    private static final int MAX_SLOTS = 100_000;
 
-    FlowSettings read(HaTask annotation, TaskOverride override, int keyParameter, UnaryOperator<String> placeholders) {
+    FlowSettings read(Role role) {
+        HaTask annotation = task.annotation();
+        TaskOverride override = task.override();
         int priority = requireNonNullElse(override.priority(), annotation.priority());
         if (priority < -FlowSettings.MAX_PRIORITY || priority > FlowSettings.MAX_PRIORITY) {
             throw invalidValue(
@@ -33,13 +30,26 @@ record FlowDeclaration(String where, String task) {
                             + ", in the annotation or with " + property("priority") + ".");
         }
         LimitProperties configured = requireNonNullElse(override.limit(), LimitProperties.NONE);
-        return new FlowSettings(priority, limit(annotation.limit(), configured, placeholders), keyParameter);
+        TaskLimit limit = limit(annotation.limit(), configured);
+        int slots = requireNonNullElse(override.slots(), annotation.slots());
+        task.check("slots", slots, slots >= 0 && slots <= MAX_SLOTS, "between 0 and " + MAX_SLOTS);
+        FlowSettings flow = new FlowSettings(priority, limit, task.keyParameter(), slots);
+        if (limit != null || priority != 0) {
+            task.refuseForAllNodes(
+                    role == Role.ALL,
+                    "has a limit or a priority, although its calls never wait for each other",
+                    "Remove the limit and the priority");
+            if (!task.isDurableOrScheduled()) {
+                checkForDirectCalls(flow, role);
+            }
+        }
+        return flow;
     }
 
-    private @Nullable TaskLimit limit(Limit declared, LimitProperties configured, UnaryOperator<String> placeholders) {
-        String name = configured.name() != null ? configured.name() : placeholders.apply(declared.name());
+    private @Nullable TaskLimit limit(Limit declared, LimitProperties configured) {
+        String name = configured.name() != null ? configured.name() : task.resolve(declared.name());
         int concurrency = declared.concurrency();
-        Rate rate = rate(placeholders.apply(declared.rate()));
+        Rate rate = rate(task.resolve(declared.rate()));
         boolean perKey = declared.perKey();
         boolean ordered = declared.ordered();
         if (name.length() > MAX_NAME_LENGTH || !OneLine.isClean(name)) {
@@ -54,7 +64,8 @@ record FlowDeclaration(String where, String task) {
         }
         return name.isBlank() && concurrency == 0 && rate == null && !perKey && !ordered
                 ? null
-                : new TaskLimit(name.isBlank() ? task : name, Set.of(task), concurrency, rate, perKey, ordered);
+                : new TaskLimit(
+                        name.isBlank() ? task.name() : name, Set.of(task.name()), concurrency, rate, perKey, ordered);
     }
 
     private @Nullable Rate rate(String text) {
@@ -65,40 +76,34 @@ record FlowDeclaration(String where, String task) {
         }
     }
 
-    /** Rejects the settings that have no effect on this kind of task. */
-    void check(TaskDefinition definition) {
-        FlowSettings flow = definition.flow();
+    /** Rejects the settings that have no effect on direct calls. */
+    private void checkForDirectCalls(FlowSettings flow, Role role) {
         TaskLimit limit = flow.limit();
-        if (definition.isDurable() || definition.scheduled() || (limit == null && flow.priority() == 0)) {
-            return;
-        }
-
         if (flow.priority() != 0
                 || limit == null
-                || !new TaskLimit(limit.name(), Set.of(task), 0, null, false, true).equals(limit)) {
-            throw new InvalidTaskException(
-                    where + " has a limit or a priority, but its calls are direct and cannot wait in the task store.",
+                || !new TaskLimit(limit.name(), Set.of(task.name()), 0, null, false, true).equals(limit)) {
+            throw task.invalid(
+                    "has a limit or a priority, but its calls are direct and cannot wait in the task store.",
                     "Set delivery = DURABLE, or remove the limit and the priority."
                             + " Only ordered = true, with or without a name, applies to direct calls.");
         }
-        if (definition.role() != Role.MASTER) {
-            throw new InvalidTaskException(
-                    where + " is ordered and has the role " + definition.role()
-                            + ", so direct calls of one key may run on different nodes.",
+        if (role != Role.MASTER) {
+            throw task.invalid(
+                    "is ordered and has the role " + role + ", so direct calls of one key may run on different nodes.",
                     "Set role = MASTER (or " + property("role") + "), or set delivery = DURABLE.");
         }
         if (!flow.isKeyed()) {
-            throw new InvalidTaskException(
-                    where + " is ordered but has no key parameter.",
+            throw task.invalid(
+                    "is ordered but has no key parameter.",
                     "Annotate the key parameter with @TaskKey, or remove ordered = true.");
         }
     }
 
     private InvalidTaskException invalidValue(String attribute, Object value, String remedy) {
-        return new InvalidTaskException(where + " has " + attribute + " = '" + value + "'.", remedy);
+        return task.invalid("has " + attribute + " = '" + value + "'.", remedy);
     }
 
     private String property(String attribute) {
-        return "ha.tasks.\"[" + task + "]\"." + attribute;
+        return "ha.tasks.\"[" + task.name() + "]\"." + attribute;
     }
 }

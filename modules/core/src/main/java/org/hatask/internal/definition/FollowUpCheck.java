@@ -20,7 +20,7 @@ record FollowUpCheck(TaskRegistry tasks) {
     void check(@Nullable String defaultHandler) {
         if (defaultHandler != null) {
             String source = "ha.durable.on-failure names the task '" + defaultHandler + "'";
-            if (requireHandler(source, defaultHandler).then() != null) {
+            if (requireHandler(source, defaultHandler).stored().then() != null) {
                 throw new InvalidTaskException(
                         source
                                 + ", which has then. A failure of its then task would start the handler again, in a loop.",
@@ -28,24 +28,29 @@ record FollowUpCheck(TaskRegistry tasks) {
             }
         }
         for (TaskDefinition task : tasks.all()) {
-            if (task.role() == Role.ALL && (task.then() != null || task.onFailure() != null)) {
+            if (task.placement().role() == Role.ALL
+                    && (task.stored().then() != null || task.stored().onFailure() != null)) {
                 throw new InvalidTaskException(
-                        "Task '" + task + "' has the role ALL and " + (task.then() != null ? "then" : "onFailure")
+                        "Task '" + task + "' has the role ALL and "
+                                + (task.stored().then() != null ? "then" : "onFailure")
                                 + ", but a call that runs on every node has no single outcome.",
                         "Move the attribute to a durable task that calls this task, or choose another role.");
             }
-            if (task.then() != null) {
-                checkThen("Task '" + task + "' has then = '" + task.then() + "'", task.then());
+            if (task.stored().then() != null) {
+                checkThen(
+                        "Task '" + task + "' has then = '" + task.stored().then() + "'",
+                        task.stored().then());
             }
-            if (task.onFailure() != null) {
-                String source = "Task '" + task + "' has onFailure = '" + task.onFailure() + "'";
-                if (!task.isDurable() && !task.scheduled()) {
+            if (task.stored().onFailure() != null) {
+                String source =
+                        "Task '" + task + "' has onFailure = '" + task.stored().onFailure() + "'";
+                if (!task.isDurable() && !task.schedule().isDeclared()) {
                     throw new InvalidTaskException(
                             source
                                     + ", but is neither durable nor scheduled. The caller of a direct task gets the exception.",
                             "Set delivery = DURABLE, or remove onFailure and catch the exception in the caller.");
                 }
-                requireHandler(source, task.onFailure());
+                requireHandler(source, task.stored().onFailure());
             }
         }
         Set<TaskDefinition> checked = new HashSet<>();
@@ -54,7 +59,7 @@ record FollowUpCheck(TaskRegistry tasks) {
 
     private void checkThen(String source, String name) {
         TaskDefinition target = requireDurable(source, name);
-        List<Type> parameters = target.parameterTypes();
+        List<Type> parameters = target.signature().parameterTypes();
         if (!parameters.isEmpty() && !parameters.equals(List.of(BatchResult.class))) {
             throw wrongSignature(source, target, "Give the method one parameter of type BatchResult, or none.");
         }
@@ -62,7 +67,8 @@ record FollowUpCheck(TaskRegistry tasks) {
 
     private TaskDefinition requireHandler(String source, String name) {
         TaskDefinition target = requireDurable(source, name);
-        if (!target.parameterTypes().equals(List.of(FailedTask.class)) || target.resultType() != void.class) {
+        if (!target.signature().parameterTypes().equals(List.of(FailedTask.class))
+                || target.signature().resultType() != void.class) {
             throw wrongSignature(
                     source, target, "Give the method one parameter of type FailedTask, and let it return void.");
         }
@@ -92,7 +98,9 @@ record FollowUpCheck(TaskRegistry tasks) {
 
     private static InvalidTaskException wrongSignature(String source, TaskDefinition target, String remedy) {
         return new InvalidTaskException(
-                source + ", but that task has the signature " + target.signature() + ".", remedy);
+                source + ", but that task has the signature "
+                        + target.signature().text() + ".",
+                remedy);
     }
 
     private void requireNoCycle(TaskDefinition task, List<TaskDefinition> path, Set<TaskDefinition> checked) {
@@ -108,7 +116,7 @@ record FollowUpCheck(TaskRegistry tasks) {
                     "Remove one of the attributes. To repeat work, use retry or a schedule.");
         }
         if (checked.add(task)) {
-            Stream.of(task.then(), task.onFailure())
+            Stream.of(task.stored().then(), task.stored().onFailure())
                     .filter(Objects::nonNull)
                     .forEach(name -> requireNoCycle(tasks.find(name).orElseThrow(), path, checked));
         }

@@ -1,6 +1,5 @@
 package org.hatask.internal.definition;
 
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -9,8 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import org.hatask.Misfire;
 import org.hatask.Timing;
 import org.hatask.internal.value.TimingValue;
+import org.jspecify.annotations.Nullable;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -32,26 +33,34 @@ final class ScheduleDeclaration {
     /** A longer time means "never". {@code Long.MAX_VALUE} nanoseconds are 292 years. */
     private static final Duration LONGEST = ChronoUnit.CENTURIES.getDuration();
 
-    private final String where;
-    private final Method method;
+    private final Declaration declaration;
     private final List<Timing> timings = new ArrayList<>();
     private Duration initialDelay = Duration.ZERO;
 
-    /** @param where names the method and its bean in error messages */
-    ScheduleDeclaration(String where, Method method) {
-        this.where = where;
-        this.method = method;
+    ScheduleDeclaration(Declaration declaration) {
+        this.declaration = declaration;
+    }
+
+    /** @param expressions resolves placeholders and expressions; null to leave out the timings */
+    ScheduleSettings read(@Nullable StringValueResolver expressions) {
+        if (expressions != null) {
+            readTimings(expressions);
+        }
+        Misfire misfire = Objects.requireNonNullElse(
+                declaration.override().misfire(), declaration.annotation().misfire());
+        return new ScheduleSettings(declaration.scheduled(), timings, initialDelay, misfire);
     }
 
     /** Reads the annotations. As in Spring, those of an overridden method do not count. */
-    void read(StringValueResolver expressions) {
+    private void readTimings(StringValueResolver expressions) {
         // Spring's task does not expose its zone, and an expression must be evaluated only once.
         Map<String, String> values = new HashMap<>();
         StringValueResolver once = text -> values.computeIfAbsent(
                 text, key -> Objects.requireNonNullElse(expressions.resolveStringValue(key), ""));
-        for (Scheduled scheduled : AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class)) {
+        for (Scheduled scheduled :
+                AnnotatedElementUtils.getMergedRepeatableAnnotations(declaration.method(), Scheduled.class)) {
             if (StringUtils.hasText(scheduled.scheduler())) {
-                throw invalid(
+                throw declaration.invalid(
                         "has @Scheduled(scheduler = \"" + scheduled.scheduler()
                                 + "\"), but HA Task does not use Spring's schedulers.",
                         "Remove scheduler. To keep several jobs from overlapping, give each the same"
@@ -60,7 +69,7 @@ final class ScheduleDeclaration {
             new SpringReader().tasksOf(scheduled, once).forEach(task -> add(task, scheduled, values));
         }
         if (timings.size() > 1 && timings.stream().anyMatch(timing -> timing.cron() == null)) {
-            throw invalid(
+            throw declaration.invalid(
                     "has a fixed rate or delay beside another @Scheduled, but a task has only one next run.",
                     "Use only cron expressions, or give each @Scheduled a method of its own.");
         }
@@ -79,7 +88,7 @@ final class ScheduleDeclaration {
             timings.add(new TimingValue(null, null, isRate ? interval : null, isRate ? null : interval));
             initialDelay = repeated.getInitialDelayDuration();
         } else {
-            throw invalid(
+            throw declaration.invalid(
                     "has @Scheduled without a cron expression or an interval of 1ms to 100 years, or with an initial delay of more than 100 years.",
                     "To run the method once at each startup, remove @HaTask. To run it once on each new master, also"
                             + " annotate its bean with @MasterOnly. To switch the job off, set only cron = \"-\".");
@@ -90,19 +99,6 @@ final class ScheduleDeclaration {
         return task.getIntervalDuration().compareTo(TimingValue.SHORTEST) >= 0
                 && task.getIntervalDuration().compareTo(LONGEST) <= 0
                 && task.getInitialDelayDuration().compareTo(LONGEST) <= 0;
-    }
-
-    /** Returns the timings, without the disabled ones. */
-    List<Timing> timings() {
-        return timings;
-    }
-
-    Duration initialDelay() {
-        return initialDelay;
-    }
-
-    private InvalidTaskException invalid(String problem, String remedy) {
-        return new InvalidTaskException(where + " " + problem, remedy);
     }
 
     /** Spring's post-processor without a scheduler, so that its tasks never run. */
@@ -116,8 +112,10 @@ final class ScheduleDeclaration {
             } catch (RuntimeException | NoSuchMethodException e) {
                 String problem = String.valueOf(
                         NestedExceptionUtils.getMostSpecificCause(e).getMessage());
-                throw invalid(
-                        "has an invalid schedule. " + problem.replace("'toString'", "'" + method.getName() + "'"),
+                throw declaration.invalid(
+                        "has an invalid schedule. "
+                                + problem.replace(
+                                        "'toString'", "'" + declaration.method().getName() + "'"),
                         "Use a form such as @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\") or"
                                 + " @Scheduled(fixedDelayString = \"30s\"). With a cold standby, an expression cannot call a @MasterOnly bean.");
             }

@@ -69,7 +69,7 @@ public final class TaskRegistry {
      */
     public Map<String, Integer> groups(Map<String, Integer> partitions) {
         return tasks.values().stream()
-                .map(TaskDefinition::group)
+                .map(task -> task.placement().group())
                 .filter(group -> !group.isEmpty())
                 .distinct()
                 .collect(Collectors.toMap(group -> group, group -> partitions.getOrDefault(group, 1)));
@@ -82,26 +82,29 @@ public final class TaskRegistry {
      */
     public Placements placements(Map<String, Integer> partitions) {
         Map<String, String> placements = new TreeMap<>();
-        all().forEach(task -> placements.put(task.name(), task.placement()));
+        all().forEach(task -> placements.put(task.name(), task.placement().text()));
         return new Placements(placements, groups(partitions));
     }
 
     /** Returns the signatures of all tasks by name. */
     public Map<String, String> signatures() {
-        return all().stream().collect(Collectors.toMap(TaskDefinition::name, TaskDefinition::signature));
+        return all().stream()
+                .collect(Collectors.toMap(
+                        TaskDefinition::name, task -> task.signature().text()));
     }
 
     /** Returns how many runs of the task a node executes at once, or null if its method sets no limit. */
     public @Nullable NodeConcurrency concurrency(String name) {
-        return find(name).map(task -> task.runLimits().concurrency()).orElse(null);
+        return find(name).map(task -> task.stored().concurrency()).orElse(null);
     }
 
     /** Returns the number of slots by name, for the stored tasks that do not use the shared slots. */
     public Map<String, Integer> ownSlots() {
         return all().stream()
-                .filter(task -> task.runLimits().slots() > 0 && (task.isDurable() || task.scheduled()))
+                .filter(task -> task.flow().slots() > 0
+                        && (task.isDurable() || task.schedule().isDeclared()))
                 .collect(Collectors.toMap(
-                        TaskDefinition::name, task -> task.runLimits().slots()));
+                        TaskDefinition::name, task -> task.flow().slots()));
     }
 
     /** Returns the names of the durable and the scheduled tasks, in alphabetical order. */

@@ -37,7 +37,7 @@ public final class TaskWarnings {
     /** Logs the warnings for the tasks of one bean. */
     public void check(Class<?> beanClass, Collection<TaskDefinition> tasks) {
         tasks.stream().filter(TaskDefinition::isDurable).forEach(this::warnOfEntities);
-        tasks.forEach(task -> taskMethods.add(task.method()));
+        tasks.forEach(task -> taskMethods.add(task.signature().method()));
         try {
             collectMasterTasks(ClassUtils.getUserClass(beanClass), tasks);
             warnOfCallsOnThis(ClassUtils.getUserClass(beanClass), tasks);
@@ -48,7 +48,7 @@ public final class TaskWarnings {
 
     private void collectMasterTasks(Class<?> beanClass, Collection<TaskDefinition> tasks) {
         bySignature(beanClass, tasks).forEach((signature, task) -> {
-            if (task.role() == Role.MASTER && task.offRole() == OffRole.FORWARD) {
+            if (task.placement().role() == Role.MASTER && task.placement().offRole() == OffRole.FORWARD) {
                 hierarchy(beanClass)
                         .forEach(type -> masterTasks.put(Type.getInternalName(type) + "." + signature, task));
             }
@@ -93,14 +93,15 @@ public final class TaskWarnings {
     }
 
     private void warnOfEntities(TaskDefinition task) {
-        for (int i = 0; i < task.parameterTypes().size(); i++) {
-            if (format.declaredClasses(task.parameterTypes().get(i)).stream().anyMatch(TaskWarnings::isEntity)) {
+        for (int i = 0; i < task.signature().parameterTypes().size(); i++) {
+            if (format.declaredClasses(task.signature().parameterTypes().get(i)).stream()
+                    .anyMatch(TaskWarnings::isEntity)) {
                 log.warn(
                         "Durable task {} takes a JPA entity in its parameter '{}'. The task gets a copy from the time of"
                                 + " the submission, which can lack generated values, and saving that copy overwrites later"
                                 + " changes. Pass the id, and load the entity in the task.",
                         task,
-                        task.method().getParameters()[i].getName());
+                        task.signature().method().getParameters()[i].getName());
             }
         }
     }
@@ -121,7 +122,7 @@ public final class TaskWarnings {
                                     + " another bean, or inject the bean into itself with @Lazy and call the task on that field.",
                             type.getName(),
                             call.caller(),
-                            task.method().getName(),
+                            task.signature().method().getName(),
                             task);
                 }
             }
@@ -134,7 +135,7 @@ public final class TaskWarnings {
         for (Method method : beanClass.getMethods()) {
             Method target = AopUtils.getMostSpecificMethod(method, beanClass);
             tasks.stream()
-                    .filter(task -> task.method().equals(target))
+                    .filter(task -> task.signature().method().equals(target))
                     .forEach(task -> bySignature.put(method.getName() + Type.getMethodDescriptor(method), task));
         }
         return bySignature;

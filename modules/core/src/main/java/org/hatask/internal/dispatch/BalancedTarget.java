@@ -20,7 +20,7 @@ record BalancedTarget(Call call, CallEnvironment environment) implements Target 
     public List<Node> candidates(ClusterView view) {
         TaskDefinition task = call.task();
         List<Node> regularNodes = allowed(view, RoleRouter.candidates(view, task, call.partition(view)));
-        if (task.role() == Role.MASTER
+        if (task.placement().role() == Role.MASTER
                 || !RoleRouter.compatible(regularNodes, task).isEmpty()) {
             return regularNodes;
         }
@@ -57,7 +57,7 @@ record BalancedTarget(Call call, CallEnvironment environment) implements Target 
         long wait = environment.electionWait().toNanos();
         Long lastStopNanos = environment.lastStop().get();
         if (lastStopNanos == null
-                || call.task().role() == Role.MASTER
+                || call.task().placement().role() == Role.MASTER
                 || view.self().state() == NodeState.DRAINING) {
             return sinceNanos + wait;
         }

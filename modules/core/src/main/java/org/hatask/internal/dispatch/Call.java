@@ -47,14 +47,25 @@ record Call(
 
     /** Returns the partition of the call. The result is not cached, because a group's partition count may change. */
     Partition partition(ClusterView view) {
-        return view.partition(task.group(), key);
+        return view.partition(task.placement().group(), key);
     }
 
     Attempt attempt(ClusterView view, int number, long deadline) {
         Partition partition = partition(view);
-        long epoch = task.role() == Role.MASTER ? view.epoch(partition) : 0;
+        long epoch = task.placement().role() == Role.MASTER ? view.epoch(partition) : 0;
         return new Attempt(
-                task, id, number, partition, epoch, deadline, view.self().id(), callerContext, Trace.NONE, depth, keys);
+                task,
+                id,
+                number,
+                partition,
+                epoch,
+                task.direct().timeout(),
+                deadline,
+                view.self().id(),
+                callerContext,
+                Trace.NONE,
+                depth,
+                keys);
     }
 
     /** Returns the start of a message about the call. */
@@ -68,7 +79,7 @@ record Call(
 
     Action.Throw noNode(String message) {
         return new Action.Throw(
-                task.role() == Role.MASTER
+                task.placement().role() == Role.MASTER
                         ? new NoMasterException(message, task.name(), id)
                         : new NoNodeAvailableException(message, task.name(), id));
     }

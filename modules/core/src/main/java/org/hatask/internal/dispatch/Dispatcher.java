@@ -162,7 +162,7 @@ public final class Dispatcher implements AutoCloseable {
         int depth = checkedDepth(task);
         ValueCopier.ArgumentSnapshot snapshot = copier.snapshot(task, arguments);
         TaskCallState state = stateOf(task);
-        if (task.role() == Role.ALL) {
+        if (task.placement().role() == Role.ALL) {
             callAll(task, state, arguments, snapshot, depth);
             return null;
         }
@@ -328,7 +328,7 @@ public final class Dispatcher implements AutoCloseable {
     }
 
     private static Outcome.Unknown timeoutOutcome(Attempt attempt) {
-        return new Outcome.Unknown("no response within " + attempt.task().timeoutText(), true);
+        return new Outcome.Unknown("no response within " + attempt.timeoutText(), true);
     }
 
     private void await(TaskDefinition task, Action.Wait wait) {
@@ -515,15 +515,15 @@ public final class Dispatcher implements AutoCloseable {
         budget.recordCall();
         Duration callerRemaining =
                 TaskContext.find().map(TaskContext::remaining).orElse(null);
-        String orderKey = task.role() == Role.MASTER ? task.flow().key(arguments) : null;
-        boolean localOnly = task.offRole() != OffRole.FORWARD;
+        String orderKey = task.placement().role() == Role.MASTER ? task.flow().key(arguments) : null;
+        boolean localOnly = task.placement().offRole() != OffRole.FORWARD;
         return new Call(
                 task,
                 taskId,
                 state.retry(),
                 executor.callerContext().capture(task.name()),
                 localOnly,
-                task.balance().key(arguments),
+                task.placement().balance().key(arguments),
                 CallKeys.ofNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 depth,
                 callerRemaining);

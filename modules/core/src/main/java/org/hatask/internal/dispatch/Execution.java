@@ -219,7 +219,7 @@ final class Execution {
 
     /** Returns the deadline of an attempt whose search starts at this time. */
     private long deadlineFrom(long start) {
-        return start + Math.min(call.task().timeout().toNanos(), call.deadline(startedNanos) - start);
+        return start + Math.min(call.task().direct().timeout().toNanos(), call.deadline(startedNanos) - start);
     }
 
     /** Ends the call because the caller has stopped waiting. Has no effect on a finished call. */

@@ -45,7 +45,7 @@ final class MissingMasters {
         boolean responded = outcome instanceof Outcome.Refused refused
                 ? refused.refusal() != Refusal.NOT_MASTER && refused.refusal() != Refusal.STALE_EPOCH
                 : outcome instanceof Outcome.Succeeded || outcome instanceof Outcome.Failed;
-        if (responded && attempt.task().role() == Role.MASTER) {
+        if (responded && attempt.task().placement().role() == Role.MASTER) {
             absences.remove(attempt.partition());
         }
     }

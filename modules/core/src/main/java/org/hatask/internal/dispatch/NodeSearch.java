@@ -138,7 +138,8 @@ final class NodeSearch {
             withoutNodeSince = null;
         } else {
             withoutNodeSince = Objects.requireNonNullElse(withoutNodeSince, now);
-            boolean missing = call.task().role() == Role.MASTER && recordMasterWait(view, withoutNodeSince, now);
+            boolean missing =
+                    call.task().placement().role() == Role.MASTER && recordMasterWait(view, withoutNodeSince, now);
             if (missing && !call.isNested()) {
                 return fail(view, noCandidate, "Did not wait, because an earlier call has used up ha.election.wait");
             }
@@ -170,7 +171,8 @@ final class NodeSearch {
     private Optional<String> reasonNotToWait(ClusterView view, boolean noCandidate) {
         TaskDefinition task = call.task();
         MasterWaitPolicy policy = environment.masterWaitPolicy();
-        Optional<String> noMaster = task.role() == Role.MASTER ? policy.reasonNotToWait(view) : Optional.empty();
+        Optional<String> noMaster =
+                task.placement().role() == Role.MASTER ? policy.reasonNotToWait(view) : Optional.empty();
         if (noMaster.isPresent() || !noCandidate) {
             return noMaster;
         }
@@ -215,7 +217,10 @@ final class NodeSearch {
         String why = Stream.of(incompatibilities, lastObstacle == null ? "" : lastObstacle)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
-        return call.rejected("No node" + (task.role() == Role.ANY ? "" : " with the role " + task.role())
+        return call.rejected("No node"
+                + (task.placement().role() == Role.ANY
+                        ? ""
+                        : " with the role " + task.placement().role())
                 + " can execute task " + task + " (" + call.id() + "): " + why
                 + (incompatibilities.isEmpty() ? "" : ". Deploy the same version of the application on these nodes."));
     }

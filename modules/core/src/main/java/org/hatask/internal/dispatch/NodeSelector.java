@@ -89,7 +89,7 @@ final class NodeSelector {
 
     /** Returns whether this is a {@code MASTER} task that has just failed on the node. The timeouts of an overload do not count. */
     boolean isFailingMaster(Node node) {
-        return task.role() == Role.MASTER && verdict.hasFailedLast(node, task);
+        return task.placement().role() == Role.MASTER && verdict.hasFailedLast(node, task);
     }
 
     /** Removes the nodes that the verdict excludes. Only a first attempt may be a trial. */
@@ -156,9 +156,11 @@ final class NodeSelector {
      * slower would collect all waiting calls, while the others have free slots.
      */
     private List<Node> withShortestQueue(List<Node> nodes) {
-        int slots = task.runLimits().slots();
-        Balance strategy = task.balance().strategy();
-        if ((slots == 0 && !task.fansOut()) || strategy == Balance.CONSISTENT_HASH || strategy == Balance.WEIGHTED) {
+        int slots = task.flow().slots();
+        Balance strategy = task.placement().balance().strategy();
+        if ((slots == 0 && !task.direct().fansOut())
+                || strategy == Balance.CONSISTENT_HASH
+                || strategy == Balance.WEIGHTED) {
             return nodes;
         }
         int full = slots > 0 ? slots : FULL_WITHOUT_SLOTS;
@@ -181,7 +183,9 @@ final class NodeSelector {
         // A refusal that misses the deadline would turn into a timeout, after which the method may have run.
         long left = deadline - now;
         boolean isLastMoment = left
-                < Math.min(WaitLimit.RESPONSE_TIME.toNanos(), task.timeout().toNanos() / 4);
+                < Math.min(
+                        WaitLimit.RESPONSE_TIME.toNanos(),
+                        task.direct().timeout().toNanos() / 4);
         return Math.max(0, isLastMoment ? left : until - now);
     }
 

@@ -160,13 +160,13 @@ final class RetryRules {
     private boolean isRerun(Outcome.Unknown unknown) {
         return unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED
                 && hasRetry()
-                && call.task().onNodeLoss() == NodeLoss.RERUN
+                && call.task().retry().onNodeLoss() == NodeLoss.RERUN
                 && reruns < MAX_RERUNS;
     }
 
     /** Returns whether the settings allow a retry after this unknown outcome, if attempts remain. */
     private boolean mayRepeat(Outcome.Unknown unknown, HaException error) {
-        return (unknown.timedOut() || call.task().onNodeLoss() == NodeLoss.RERUN)
+        return (unknown.timedOut() || call.task().retry().onNodeLoss() == NodeLoss.RERUN)
                 && call.retry().coversUnknownOutcome(error);
     }
 
@@ -175,7 +175,7 @@ final class RetryRules {
         String message = "Task " + task + " (" + call.id() + ", attempt " + history.currentNumber() + ") "
                 + (unknown.timedOut() ? "timed out" : "has an unknown outcome") + " on node " + node.id()
                 + " and may have run: " + unknown.reason()
-                + (!unknown.timedOut() && task.onNodeLoss() == NodeLoss.FAIL
+                + (!unknown.timedOut() && task.retry().onNodeLoss() == NodeLoss.FAIL
                         ? ". The task is not retried, because it has onNodeLoss = FAIL."
                         : hasRetry() ? "." : ". The task is not retried, because retry is not configured.")
                 + (unknown.timedOut() ? " If the task needs more time, raise its timeout in @HaTask." : "");

@@ -27,11 +27,11 @@ record Admission(
         Attempt attempt = runningAttempt.details();
         Node node = self.get();
         // An ALL task maintains local state, which a node also has while it takes no other work.
-        boolean isForAll = attempt.task().role() == Role.ALL;
+        boolean isForAll = attempt.task().placement().role() == Role.ALL;
         if (!node.acceptsTasks() && !isForAll) {
             return new Outcome.Refused(Refusal.NOT_ACCEPTING, "node " + node.id() + " does not accept tasks");
         }
-        Set<String> missingLabels = Labels.missing(attempt.task().requires(), node);
+        Set<String> missingLabels = Labels.missing(attempt.task().placement().requires(), node);
         if (!missingLabels.isEmpty()) {
             return new Outcome.Refused(
                     Refusal.NOT_ACCEPTING, "node " + node.id() + " lacks " + Labels.describe(missingLabels));
@@ -53,8 +53,9 @@ record Admission(
         if (runningAttempt.isOverdue(now)) {
             return new Outcome.Refused(Refusal.TOO_LATE, "the attempt timed out before it could start");
         }
-        return attempt.task().role() == Role.MASTER
-                ? masterAdmission.refusal(attempt.task().beanName(), attempt.partition(), attempt.epoch(), node.id())
+        return attempt.task().placement().role() == Role.MASTER
+                ? masterAdmission.refusal(
+                        attempt.task().signature().beanName(), attempt.partition(), attempt.epoch(), node.id())
                 : null;
     }
 

@@ -82,7 +82,7 @@ public final class ArgumentChanges {
                 result = call.call();
                 return result;
             } finally {
-                if (task.async() && result instanceof CompletableFuture<?> future) {
+                if (task.signature().async() && result instanceof CompletableFuture<?> future) {
                     future.whenComplete((value, error) -> compare(before, arguments));
                 } else {
                     compare(before, arguments);
@@ -124,7 +124,7 @@ public final class ArgumentChanges {
                                     + " the change, such as a generated id. {}"
                                     + " To disable this warning, set logging.level.{}=error",
                             task,
-                            task.method().getParameters()[i].getName(),
+                            task.signature().method().getParameters()[i].getName(),
                             task.isDurable()
                                     ? "Saving the copy overwrites changes since the submission. Pass an id, and load the value in the task."
                                     : "Return the modified value, and use the result in the caller.",

@@ -1,7 +1,9 @@
 package org.hatask.internal.execute;
 
+import java.time.Duration;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.text.Durations;
 
 /**
  * One try to execute a call on one node. A call is one invocation of a task, and has several attempts if it is retried.
@@ -11,7 +13,8 @@ import org.hatask.internal.definition.TaskDefinition;
  * @param number the number of the attempt, starting at 1
  * @param partition the partition whose master executes the attempt; {@link Partition#CLUSTER} if the task has no group
  * @param epoch the epoch (the number of the mastership) under which a {@code MASTER} task runs; 0 for other tasks
- * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}
+ * @param timeout the task's timeout for this kind of attempt, which differs between direct calls and runs
+ * @param deadlineNanos the deadline, on this process's {@link System#nanoTime()}. A nested call may have less time than its timeout
  * @param callerNode the id of the calling node
  * @param callerContext the result of {@code CallerContext.capture} on the caller's thread; may be empty
  * @param trace the trace to which the attempt belongs
@@ -24,6 +27,7 @@ public record Attempt(
         int number,
         Partition partition,
         long epoch,
+        Duration timeout,
         long deadlineNanos,
         String callerNode,
         String callerContext,
@@ -31,23 +35,54 @@ public record Attempt(
         int depth,
         CallKeys keys) {
 
-    /** Creates an attempt of depth 0, whose caller is not a task. */
-    public Attempt(
+    /** Creates an attempt of a direct call without a group, a caller context or a trace. */
+    public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
+        this(
+                task,
+                taskId,
+                number,
+                Partition.CLUSTER,
+                epoch,
+                task.direct().timeout(),
+                deadlineNanos,
+                callerNode,
+                "",
+                Trace.NONE,
+                0,
+                CallKeys.NONE);
+    }
+
+    /** Creates an attempt of a durable task or a scheduled run, whose timeout starts at {@code nowNanos}. */
+    public static Attempt ofRun(
             TaskDefinition task,
             String taskId,
             int number,
             Partition partition,
             long epoch,
-            long deadlineNanos,
+            long nowNanos,
             String callerNode,
             String callerContext,
             Trace trace) {
-        this(task, taskId, number, partition, epoch, deadlineNanos, callerNode, callerContext, trace, 0, CallKeys.NONE);
+        Duration timeout = task.stored().timeout();
+        long deadline = nowNanos + timeout.toNanos();
+        return new Attempt(
+                task,
+                taskId,
+                number,
+                partition,
+                epoch,
+                timeout,
+                deadline,
+                callerNode,
+                callerContext,
+                trace,
+                0,
+                CallKeys.NONE);
     }
 
-    /** Creates an attempt without a group, a caller context or a trace. */
-    public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
-        this(task, taskId, number, Partition.CLUSTER, epoch, deadlineNanos, callerNode, "", Trace.NONE);
+    /** Returns the timeout for messages, such as {@code 1m30s}. */
+    public String timeoutText() {
+        return Durations.format(timeout);
     }
 
     /** Returns this attempt as part of the given trace. */
@@ -60,6 +95,7 @@ public record Attempt(
                         number,
                         partition,
                         epoch,
+                        timeout,
                         deadlineNanos,
                         callerNode,
                         callerContext,

@@ -89,7 +89,7 @@ final class Drain {
 
     /** Returns whether a stored task runs again on the next master after an interrupt. */
     static boolean isRestartable(TaskDefinition task) {
-        return task.role() == Role.MASTER && task.onNodeLoss() == NodeLoss.RERUN;
+        return task.placement().role() == Role.MASTER && task.retry().onNodeLoss() == NodeLoss.RERUN;
     }
 
     private static boolean isRestartable(RunningAttempt attempt) {

@@ -123,7 +123,7 @@ public final class Drains {
         Predicate<RunningAttempt> scope = runningAttempt -> !runningAttempt.isForMaster()
                 && (runningAttempt.isDurable()
                         || initialAttempts.contains(runningAttempt)
-                        || (runningAttempt.details().task().role() != Role.ALL
+                        || (runningAttempt.details().task().placement().role() != Role.ALL
                                 && !runningAttempt.details().callerNode().equals(nodeId)));
         Drain drain = create(new Drain.DrainRules(
                 "shutdown of node " + nodeId,
@@ -304,7 +304,7 @@ public final class Drains {
                 && handOver.drain().interrupts();
         if ((shutdown == null && !handsOver)
                 || runningAttempt.isCancelled()
-                || attempt.task().onNodeLoss() == NodeLoss.FAIL
+                || attempt.task().retry().onNodeLoss() == NodeLoss.FAIL
                 || awaitedTasks.contains(attempt.task().name())
                 || isAwaitedNow.test(attempt)) {
             return;
@@ -340,10 +340,10 @@ public final class Drains {
             return new Outcome.Refused(Refusal.DRAINING, "node " + self.id() + " has stopped");
         }
         // A drained or stopping node may still serve requests from the state that an ALL task maintains.
-        if (attempt.task().role() == Role.ALL) {
+        if (attempt.task().placement().role() == Role.ALL) {
             return null;
         }
-        if (attempt.task().role() == Role.MASTER) {
+        if (attempt.task().placement().role() == Role.MASTER) {
             return masterAdmits(runningAttempt, isStoredTask, now)
                     ? null
                     : new Outcome.Refused(Refusal.NOT_MASTER, "node " + self.id() + " is handing over its mastership");

@@ -93,7 +93,7 @@ final class MethodCaller {
             threadState.clear(runningAttempt);
         }
         if (returned.error() == null
-                && runningAttempt.details().task().async()
+                && runningAttempt.details().task().signature().async()
                 && returned.result() instanceof CompletableFuture<?> future) {
             finishWhenComplete(runningAttempt, startNanos, future, returned);
         } else {
@@ -107,7 +107,7 @@ final class MethodCaller {
                 ? original
                 : new Outcome.Unknown(
                         "the method returned after its timeout of "
-                                + runningAttempt.details().task().timeoutText(),
+                                + runningAttempt.details().timeoutText(),
                         true);
     }
 
@@ -129,7 +129,8 @@ final class MethodCaller {
     private MethodResult call(RunningAttempt runningAttempt, Callable<@Nullable Object> body) {
         Attempt attempt = runningAttempt.details();
         RunObserver observed = observer.runStarted(attempt, origin(runningAttempt));
-        if (attempt.task().scheduled() && runningAttempt.scheduledTime().isPresent()) {
+        if (attempt.task().schedule().isDeclared()
+                && runningAttempt.scheduledTime().isPresent()) {
             observed = CompositeObserver.nest(observed, observer.scheduledRunStarted(attempt.task()));
         }
         Object result = null;
@@ -318,10 +319,7 @@ final class MethodCaller {
         }
         return switch (stop) {
             case TIMED_OUT ->
-                new Outcome.Unknown(
-                        "the attempt was interrupted after its timeout of "
-                                + attempt.task().timeoutText(),
-                        true);
+                new Outcome.Unknown("the attempt was interrupted after its timeout of " + attempt.timeoutText(), true);
             case MASTERSHIP_LOST ->
                 Outcome.Unknown.interrupted("the attempt was interrupted on node "
                         + self.get().id() + ", whose mastership of epoch " + attempt.epoch() + " ended");

@@ -143,7 +143,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Starts to collect the submitted tasks, if this attempt is the parent of a batch. */
     void openChildren(Children.Factory factory) {
         // A version without `then` still continues the batch of an earlier attempt, or its children would be lost.
-        if (attempt.task().then() != null || (journal != null && journal.checkpointChildren() > 0)) {
+        if (attempt.task().stored().then() != null || (journal != null && journal.checkpointChildren() > 0)) {
             children = factory.open(attempt.task(), this, journal);
         }
     }
@@ -177,7 +177,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     boolean isForMaster() {
-        return attempt.task().role() == Role.MASTER;
+        return attempt.task().placement().role() == Role.MASTER;
     }
 
     /** Returns whether this is a direct call that must not overlap with other calls of its key. */
@@ -360,7 +360,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             return;
         }
         boolean rerunsAfterException = !isCancelled() && journal.decideRerun(Outcome.Failed.of(exception));
-        boolean rerunsAfterInterruption = attempt.task().onNodeLoss() == NodeLoss.RERUN;
+        boolean rerunsAfterInterruption = attempt.task().retry().onNodeLoss() == NodeLoss.RERUN;
         if (rerunsAfterInterruption) {
             // A node that was frozen gets its interrupt only some time after it has woken up.
             if (hasLostMastership()) {

@@ -58,7 +58,7 @@ public final class RunningAttempts {
                     "Task {} exceeded its timeout of {}; interrupting it."
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
                     runningAttempt.details(),
-                    runningAttempt.details().task().timeoutText(),
+                    runningAttempt.details().timeoutText(),
                     sampleStack(runningAttempt, now));
             runningAttempt.stopState().stop(StopCause.TIMED_OUT);
         }
@@ -166,7 +166,7 @@ public final class RunningAttempts {
             // The deadline of a nested call may be earlier than the task's timeout, and a scheduled run may have none.
             Duration excess = Duration.ofNanos(Math.min(
                     now - attempt.deadlineNanos(),
-                    runningFor.minus(attempt.task().timeout()).toNanos()));
+                    runningFor.minus(attempt.timeout()).toNanos()));
             if (excess.compareTo(atLeast) >= 0) {
                 found.add(new Overrun(attempt, runningFor, excess));
             }
@@ -186,17 +186,19 @@ public final class RunningAttempts {
     public List<OpenAttempt> openMasterAttempts() {
         return runningAttempts.stream()
                 .filter(RunningAttempt::isForMaster)
-                .map(attempt -> new OpenAttempt(attempt.details().task(), attempt.age(), attempt.runningFor()))
+                .map(attempt -> new OpenAttempt(
+                        attempt.details().task(), attempt.details().timeout(), attempt.age(), attempt.runningFor()))
                 .toList();
     }
 
     /**
      * An attempt that has not finished.
      *
+     * @param timeout the {@link Attempt#timeout}
      * @param age the time since this node received the attempt
      * @param runningFor the time since the method was called; zero while the attempt is queued
      */
-    public record OpenAttempt(TaskDefinition task, Duration age, Duration runningFor) {}
+    public record OpenAttempt(TaskDefinition task, Duration timeout, Duration age, Duration runningFor) {}
 
     /** Returns whether the method of this attempt is inside {@link System#exit}. */
     @SuppressWarnings("ReferenceEquality") // Each attempt is one object.

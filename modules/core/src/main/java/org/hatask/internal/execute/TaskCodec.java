@@ -85,11 +85,12 @@ public class TaskCodec {
     }
 
     private TaskFormats createFormats(TaskDefinition task) {
-        Class<?> declaringClass = task.method().getDeclaringClass();
+        Class<?> declaringClass = task.signature().method().getDeclaringClass();
         Map<String, Type> arguments = new LinkedHashMap<>();
-        Parameter[] parameters = task.method().getParameters();
-        for (int i = 0; i < task.parameterTypes().size(); i++) {
-            arguments.put(parameters[i].getName(), task.parameterTypes().get(i));
+        Parameter[] parameters = task.signature().method().getParameters();
+        for (int i = 0; i < task.signature().parameterTypes().size(); i++) {
+            arguments.put(
+                    parameters[i].getName(), task.signature().parameterTypes().get(i));
         }
         Map<String, Type> error = new LinkedHashMap<>();
         error.put("types", String[].class);
@@ -99,9 +100,9 @@ public class TaskCodec {
         StateFormat.Values argumentFormat = format.values(arguments, declaringClass, signature)
                 .with(new Layout.Parameters(
                         !arguments.isEmpty() && parameters[0].isNamePresent(),
-                        index -> KotlinFunctions.acceptsNull(task.method(), index)));
-        StateFormat.Values resultFormat =
-                format.values(isVoid(task) ? Map.of() : Map.of("result", task.resultType()), declaringClass, signature);
+                        index -> KotlinFunctions.acceptsNull(task.signature().method(), index)));
+        StateFormat.Values resultFormat = format.values(
+                isVoid(task) ? Map.of() : Map.of("result", task.signature().resultType()), declaringClass, signature);
         return new TaskFormats(
                 task.isDurable() ? argumentFormat.forStore() : argumentFormat,
                 task.isDurable() ? resultFormat.forStore() : resultFormat,
@@ -111,15 +112,15 @@ public class TaskCodec {
     }
 
     private static List<Type> signature(TaskDefinition task) {
-        List<Type> types = new ArrayList<>(task.parameterTypes());
+        List<Type> types = new ArrayList<>(task.signature().parameterTypes());
         if (!isVoid(task)) {
-            types.add(task.resultType());
+            types.add(task.signature().resultType());
         }
         return types;
     }
 
     private static boolean isVoid(TaskDefinition task) {
-        return task.resultType() == void.class || task.resultType() == Void.class;
+        return task.signature().resultType() == void.class || task.signature().resultType() == Void.class;
     }
 
     /** Reads the values as they are, or else as the migrations rewrite them. */
@@ -257,7 +258,8 @@ public class TaskCodec {
         return readResult(
                 task,
                 json,
-                format.values(Map.of("result", type), reader.method().getDeclaringClass(), signature(reader)));
+                format.values(
+                        Map.of("result", type), reader.signature().method().getDeclaringClass(), signature(reader)));
     }
 
     private @Nullable Object readResult(String task, byte[] json, StateFormat.@Nullable Values result) {
@@ -318,7 +320,10 @@ public class TaskCodec {
         List<Type> declared = signature(task);
         declared.add(type);
         try {
-            return format.values(Map.of("result", Object.class), task.method().getDeclaringClass(), declared)
+            return format.values(
+                            Map.of("result", Object.class),
+                            task.signature().method().getDeclaringClass(),
+                            declared)
                     .forStore()
                     .write(result);
         } catch (ValueCodecException e) {
@@ -334,7 +339,7 @@ public class TaskCodec {
      */
     public @Nullable Object readSaved(TaskDefinition task, String name, byte[] json, Class<?> type) {
         StateFormat.Values values = format.values(
-                        Map.of(name, type), task.method().getDeclaringClass(), signature(task))
+                        Map.of(name, type), task.signature().method().getDeclaringClass(), signature(task))
                 .with(new Layout.Undeclared());
         return read(task.name(), Kind.CHECKPOINT, values, json)[0];
     }

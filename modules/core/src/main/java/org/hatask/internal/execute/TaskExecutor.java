@@ -20,6 +20,7 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.DirectSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.ExecutorSettings;
@@ -209,7 +210,7 @@ public final class TaskExecutor implements AutoCloseable {
             return runningAttempt.outcome();
         }
         AtomicInteger abandoned = abandonedAttempts.computeIfAbsent(runningAttempt.task(), task -> new AtomicInteger());
-        boolean blocking = !attempt.task().async();
+        boolean blocking = !attempt.task().signature().async();
         // The transaction of a test is never committed, so only the test's own thread can see the test's data.
         boolean onCallerThread = inTestTransaction.getAsBoolean();
         if (onCallerThread) {
@@ -242,7 +243,9 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Starts the attempt, if necessary after the earlier calls of its key. */
     private void start(RunningAttempt runningAttempt, @Nullable FairPool pool) {
-        if (pool != null && allSlotsHang(pool, runningAttempt.details().task())) {
+        if (pool != null
+                && !runningAttempt.isDurable()
+                && allSlotsHang(pool, runningAttempt.details().task())) {
             String message = "all slots of this task on node " + self.get().id() + " have been taken for "
                     + Durations.format(pool.blockedFor(runningAttempt.task()));
             attempts.finishWithoutRunning(
@@ -280,15 +283,15 @@ public final class TaskExecutor implements AutoCloseable {
 
     /**
      * Returns whether all threads of the task's own pool are taken, and none has started a call for longer than both {@link
-     * TaskDefinition#slowAfterAlone} and {@link #TIMES_USUAL_DURATION} usual calls. Returns false for a task that cannot choose another
+     * DirectSettings#slowAfterAlone} and {@link #TIMES_USUAL_DURATION} usual calls. Returns false for a task that cannot choose another
      * node, because its calls can wait only here.
      */
     private boolean allSlotsHang(FairPool pool, TaskDefinition task) {
-        if (settings.ownThreads(task) == 0 || !task.hasChoiceOfNodes()) {
+        if (settings.ownThreads(task) == 0 || !task.placement().hasChoiceOfNodes()) {
             return false;
         }
         Duration blockedFor = pool.blockedFor(task.name());
-        if (blockedFor.compareTo(task.slowAfterAlone()) <= 0) {
+        if (blockedFor.compareTo(task.direct().slowAfterAlone()) <= 0) {
             return false;
         }
         Duration usual = usualDuration(task.name());
@@ -395,7 +398,8 @@ public final class TaskExecutor implements AutoCloseable {
         Callable<@Nullable Object> call = () -> invoker.invoke(task, decodedArguments);
         // A scheduled run and a then task have no caller that could rely on a change of the arguments.
         boolean hasNoCaller = runningAttempt.scheduledTime().isPresent()
-                || (runningAttempt.isDurable() && task.parameterTypes().contains(BatchResult.class));
+                || (runningAttempt.isDurable()
+                        && task.signature().parameterTypes().contains(BatchResult.class));
         methodCaller.run(runningAttempt, now, hasNoCaller ? call : argumentChanges.watch(task, decodedArguments, call));
     }
 
@@ -425,7 +429,10 @@ public final class TaskExecutor implements AutoCloseable {
         TaskDefinition task = runningAttempt.details().task();
         // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
         boolean timedOut = outcome instanceof Outcome.Cancelled
-                && runningAttempt.remaining().compareTo(task.timeout().dividedBy(10)) < 0;
+                && runningAttempt
+                                .remaining()
+                                .compareTo(runningAttempt.details().timeout().dividedBy(10))
+                        < 0;
         Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
         if (reported.showsDuration()) {
             waitLimit.recordRun(task.name(), tookNanos, nanoTime.getAsLong());
@@ -450,10 +457,13 @@ public final class TaskExecutor implements AutoCloseable {
                 1,
                 partition,
                 mastership.heldEpoch(partition),
+                task.stored().timeout(),
                 deadline,
                 self.get().id(),
                 "",
-                Trace.NONE);
+                Trace.NONE,
+                0,
+                CallKeys.NONE);
         return admission.refusal(
                         new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
                 == null;
@@ -562,10 +572,10 @@ public final class TaskExecutor implements AutoCloseable {
                 .filter(attempt -> attempt.stopState().hasStarted())
                 .count();
         long slow = attemptsOfTask.stream()
-                .filter(attempt -> attempt.runningFor().compareTo(task.slowAfterAlone()) > 0)
+                .filter(attempt -> attempt.runningFor().compareTo(task.direct().slowAfterAlone()) > 0)
                 .count();
         return attemptsOfTask.stream().anyMatch(RunningAttempt::isWaiting)
-                && (usual == null || usual.compareTo(task.slowAfterAlone()) <= 0)
+                && (usual == null || usual.compareTo(task.direct().slowAfterAlone()) <= 0)
                 && slow <= running / 2;
     }
 

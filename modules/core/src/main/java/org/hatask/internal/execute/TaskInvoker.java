@@ -38,8 +38,8 @@ public final class TaskInvoker {
     /** Returns whether the current thread executes a task of this bean that has the role {@code ALL}. */
     public static boolean executesAllTaskOf(String beanName) {
         return TaskContext.find().orElse(null) instanceof RunningAttempt attempt
-                && attempt.details().task().role() == Role.ALL
-                && attempt.details().task().beanName().equals(beanName);
+                && attempt.details().task().placement().role() == Role.ALL
+                && attempt.details().task().signature().beanName().equals(beanName);
     }
 
     /** Returns the class loader of the application. */
@@ -52,15 +52,15 @@ public final class TaskInvoker {
      * Calls the method, and rethrows its exception. A returned {@code Mono} is subscribed to and converted to a future.
      */
     public @Nullable Object invoke(TaskDefinition task, @Nullable Object[] arguments) throws Exception {
-        Object bean = proxies.executionTarget(task.beanName());
+        Object bean = proxies.executionTarget(task.signature().beanName());
         Method method = invocableMethods.computeIfAbsent(task.name(), name -> {
-            Method invocable = AopUtils.selectInvocableMethod(task.method(), bean.getClass());
+            Method invocable = AopUtils.selectInvocableMethod(task.signature().method(), bean.getClass());
             ReflectionUtils.makeAccessible(invocable);
             return invocable;
         });
         markedTask.set(task);
         try {
-            return task.isSuspending()
+            return task.signature().isSuspending()
                     ? Coroutines.runTask(task, method, bean, arguments, callerContext.reactorContext())
                     : toFuture(method.invoke(bean, arguments));
         } catch (InvocationTargetException e) {

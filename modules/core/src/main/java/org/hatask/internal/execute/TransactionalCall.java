@@ -33,7 +33,8 @@ public record TransactionalCall(RunningAttempt running, Object advice, MethodInv
 
     /** Returns whether the method returns a {@code Mono} or suspends, so that its transaction is not bound to the thread. */
     public boolean isReactive() {
-        return attempt().task().isReactive() || attempt().task().isSuspending();
+        return attempt().task().signature().isReactive()
+                || attempt().task().signature().isSuspending();
     }
 
     /** Records that the transaction commits before the returned future is complete, so that a later failure causes a warning. */

@@ -63,7 +63,7 @@ public record ValueCopier(TaskCodec codec) {
 
     /** Copies the result of a local attempt. An exception is not copied; in a blocking call, it gets the caller's stack frames. */
     public Outcome copyOutcome(TaskDefinition task, Outcome outcome) {
-        if (outcome instanceof Outcome.Failed failed && !task.async()) {
+        if (outcome instanceof Outcome.Failed failed && !task.signature().async()) {
             appendCallerFrames(failed.error());
         }
         if (!(outcome instanceof Outcome.Succeeded succeeded) || codec.isImmutable(succeeded.value())) {

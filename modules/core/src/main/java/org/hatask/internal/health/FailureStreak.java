@@ -105,12 +105,12 @@ final class FailureStreak {
     }
 
     /** Returns how an attempt has failed, or null if its outcome is no evidence against the node. */
-    synchronized @Nullable String describeFailure(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+    synchronized @Nullable String describeFailure(Duration timeout, Outcome outcome, long tookNanos, long now) {
         if (outcome instanceof Outcome.Failed failed) {
             // After a switchover, the pools of all nodes keep some connections to the former primary.
             return isEvidence(failed) && !DatabaseOutages.isReadOnly(failed) ? describe(failed) : null;
         }
-        return hasHung(task, outcome, tookNanos, now) ? describeTimeouts(task) : null;
+        return hasHung(timeout, outcome, tookNanos, now) ? describeTimeouts(timeout) : null;
     }
 
     /** Returns false for a snooze, and for the rejection of a user or an argument. */
@@ -123,23 +123,24 @@ final class FailureStreak {
         return "keeps failing with " + failed.typeNames().stream().findFirst().orElse("an exception");
     }
 
-    static String describeTimeouts(TaskDefinition task) {
-        return "keeps running into its timeout of " + task.timeoutText();
+    static String describeTimeouts(Duration timeout) {
+        return "keeps running into its timeout of " + Durations.format(timeout);
     }
 
     /**
      * Distinguishes a hang from overload, under which attempts lose their time in a queue, or others succeed meanwhile. Only the
      * first attempt of a streak must run for its whole timeout, because later ones queue behind the hanging attempts.
      */
-    private boolean hasHung(TaskDefinition task, Outcome outcome, long tookNanos, long now) {
+    private boolean hasHung(Duration timeout, Outcome outcome, long tookNanos, long now) {
         boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
         return timedOut
                 && (hasFailedLast()
-                        || (ranWholeTimeout(task, tookNanos) && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
+                        || (ranWholeTimeout(timeout, tookNanos)
+                                && !hasOutcomeWithin(Duration.ofNanos(tookNanos), now)));
     }
 
-    static boolean ranWholeTimeout(TaskDefinition task, long tookNanos) {
-        return tookNanos >= 0.9 * task.timeout().toNanos();
+    static boolean ranWholeTimeout(Duration timeout, long tookNanos) {
+        return tookNanos >= 0.9 * timeout.toNanos();
     }
 
     /**

@@ -95,7 +95,7 @@ final class HandOverCauses {
         }
         List<String> succeeding = new ArrayList<>();
         for (TaskDefinition task : tasks) {
-            Collection<Long> marks = task.role() == Role.ANY ? nextMarkTimes(marked, task, now) : List.of();
+            Collection<Long> marks = task.placement().role() == Role.ANY ? nextMarkTimes(marked, task, now) : List.of();
             if (!marks.isEmpty()
                     && marks.stream().allMatch(seenAt -> verdict.hasSucceededHereSince(task, seenAt))
                     && !verdict.hasFailedLast(view.self(), task)

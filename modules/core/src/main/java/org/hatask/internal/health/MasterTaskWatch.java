@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.TaskExecutor;
@@ -129,8 +130,9 @@ public final class MasterTaskWatch {
     }
 
     /** Adds the outcome of an attempt of any kind that this node has executed. */
-    public void recordRun(TaskDefinition task, String taskId, Outcome outcome, long tookNanos, long now) {
-        if (task.role() != Role.MASTER) {
+    public void recordRun(Attempt attempt, Outcome outcome, long tookNanos, long now) {
+        TaskDefinition task = attempt.task();
+        if (task.placement().role() != Role.MASTER) {
             return;
         }
         synchronized (this) {
@@ -142,13 +144,13 @@ public final class MasterTaskWatch {
             } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
                 streak(task).add(FailureStreak.describe(failed), false, false, now);
                 if (!task.isStored() && !isRejectedRequest(task, failed.error())) {
-                    failedCalls(task).add(taskId, FailureStreak.describe(failed), false, now);
+                    failedCalls(task).add(attempt.taskId(), FailureStreak.describe(failed), false, now);
                 }
             } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
-                boolean ranWholeTimeout = FailureStreak.ranWholeTimeout(task, tookNanos);
-                streak(task).add(FailureStreak.describeTimeouts(task), true, ranWholeTimeout, now);
+                String how = FailureStreak.describeTimeouts(attempt.timeout());
+                streak(task).add(how, true, FailureStreak.ranWholeTimeout(attempt.timeout(), tookNanos), now);
                 if (!task.isStored()) {
-                    failedCalls(task).add(taskId, FailureStreak.describeTimeouts(task), true, now);
+                    failedCalls(task).add(attempt.taskId(), how, true, now);
                 }
             }
         }
@@ -197,7 +199,7 @@ public final class MasterTaskWatch {
     synchronized boolean maySucceed(OpenAttempt attempt, long now) {
         Streak streak = streaks.get(attempt.task().name());
         return !attempt.runningFor().isZero()
-                && attempt.age().compareTo(attempt.task().timeout()) < 0
+                && attempt.age().compareTo(attempt.timeout()) < 0
                 && (streak == null || !streak.hangs || !streak.isRecent(now));
     }
 
@@ -241,7 +243,7 @@ public final class MasterTaskWatch {
     /** Returns whether the attempt runs longer than its task declares, or far longer than usual. */
     private boolean hangs(OpenAttempt attempt) {
         TaskDefinition task = attempt.task();
-        Duration declared = Durations.min(task.timeout(), task.runLimits().slowAfter());
+        Duration declared = Durations.min(attempt.timeout(), task.stored().slowAfter());
         Duration usual = usualDuration.apply(task.name());
         Duration limit = usual == null
                 ? declared
@@ -250,10 +252,10 @@ public final class MasterTaskWatch {
     }
 
     private static Duration allowedTime(TaskDefinition task) {
-        Duration declaredTimeout = task.runLimits().timeout();
+        Duration declaredTimeout = task.stored().timeout();
         Duration longTimeout = declaredTimeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0 ? declaredTimeout : PATIENCE;
         // An ordered task never counts as slow, so it has only its declared value.
-        return Stream.of(longTimeout, task.slowAfter(), task.runLimits().slowAfter())
+        return Stream.of(longTimeout, task.direct().slowAfter(), task.stored().slowAfter())
                 .filter(time -> !time.equals(TaskDefinition.NO_LIMIT))
                 .reduce(PATIENCE, Durations::max);
     }

@@ -228,7 +228,7 @@ public final class NodeHealth implements NodeHealthGate {
             this.generation = generation;
             this.startNanos = startNanos;
             this.countedSinceNanos = startNanos;
-            this.slowAfterNanos = attempt.task().slowAfter().toNanos();
+            this.slowAfterNanos = attempt.task().direct().slowAfter().toNanos();
             this.times = breaker.times(attempt.task().name());
         }
 
@@ -250,7 +250,7 @@ public final class NodeHealth implements NodeHealthGate {
                 recordWithoutEvidence();
                 return;
             }
-            long timeout = attempt.task().timeout().toNanos();
+            long timeout = attempt.timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
             long counted = Math.max(0, now - countedSinceNanos);
             boolean isLong = tookNanos > LONG_CALL.toNanos();
@@ -298,7 +298,8 @@ public final class NodeHealth implements NodeHealthGate {
 
         void recordIfSlow(SlowThreshold threshold, long now) {
             TaskDefinition task = attempt.task();
-            boolean awaitsReport = task.role() == Role.MASTER || (task.fansOut() && task.slowAfterIsSet());
+            boolean awaitsReport = task.placement().role() == Role.MASTER
+                    || (task.direct().fansOut() && task.direct().slowAfterIsSet());
             long delay = awaitsReport ? REPORT_DELAY.toNanos() : 0;
             if (now - countedSinceNanos - delay > threshold.nanos() && threshold.blamesNode()) {
                 record(HealthSignal.BAD, now - countedSinceNanos, threshold);
@@ -308,18 +309,23 @@ public final class NodeHealth implements NodeHealthGate {
         /** Compares the node with the best other one. Each estimate errs in favour of the node. */
         SlowThreshold threshold(long now) {
             TaskDefinition task = attempt.task();
-            if (task.slowAfterIsSet() && !task.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+            if (task.direct().slowAfterIsSet() && !task.direct().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
                 return new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
             }
             OptionalDouble best = EligibleNodes.all(view.get(), task)
-                    .filter(other -> !other.isSameProcessAs(breaker.node()) && task.role() != Role.MASTER)
+                    .filter(other -> !other.isSameProcessAs(breaker.node())
+                            && task.placement().role() != Role.MASTER)
                     .filter(NodeHealth.this::takesWork)
                     .mapToDouble(other -> breaker(other).times(task.name()).highMean(now))
                     .filter(mean -> !Double.isNaN(mean))
                     .min();
             if (best.isEmpty()) {
                 return new SlowThreshold(
-                        task.hasChoiceOfNodes() ? task.slowAfterAlone().toNanos() : Long.MAX_VALUE, true, 0);
+                        task.placement().hasChoiceOfNodes()
+                                ? task.direct().slowAfterAlone().toNanos()
+                                : Long.MAX_VALUE,
+                        true,
+                        0);
             }
             long tolerated = (long) (2 * best.getAsDouble());
             return new SlowThreshold(
@@ -392,7 +398,7 @@ public final class NodeHealth implements NodeHealthGate {
             TaskDefinition task = call.attempt.task();
             long counted = now - call.countedSinceNanos;
             if (counted > call.slowAfterNanos
-                    && task.role() != Role.MASTER
+                    && task.placement().role() != Role.MASTER
                     && hangingTasks.isLate(task.name(), call.startNanos, counted)) {
                 late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
             }
@@ -413,7 +419,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
-        return task.hasChoiceOfNodes()
+        return task.placement().hasChoiceOfNodes()
                 && EligibleNodes.all(view.get(), task)
                         .anyMatch(node -> takesWork(node) && !isOverloaded(node, task, latest));
     }

@@ -101,7 +101,8 @@ public final class OwnMarks {
             failing.put(NodeMarks.ALL_TASKS, howAll);
         }
         for (TaskDefinition task : tasks) {
-            String how = task.role() == Role.MASTER ? hanging.get(task.name()) : verdict.markOfTask(self, task);
+            String how =
+                    task.placement().role() == Role.MASTER ? hanging.get(task.name()) : verdict.markOfTask(self, task);
             if (how != null && failing.size() < MAX_TASKS) {
                 failing.put(task.name(), how);
             }

@@ -88,7 +88,7 @@ public final class StuckTaskWatchdog {
             if (suspect == null && nodeResponsible.test(attempt.task().name(), ownNodeId)) {
                 suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
                         + ") has not finished after its timeout of "
-                        + attempt.task().timeoutText() + ", although it was interrupted";
+                        + attempt.timeoutText() + ", although it was interrupted";
             }
         }
         if (suspect != null && before.suspect() != null) {

@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.health.FailureStreak.Scope;
 import org.jspecify.annotations.Nullable;
@@ -60,31 +61,31 @@ public final class Verdict {
     }
 
     /** Adds the outcome of an attempt of any kind that this node has executed. */
-    public void recordRun(TaskDefinition task, Outcome outcome, long tookNanos) {
-        record(view.get().self(), task, outcome, tookNanos);
+    public void recordRun(Attempt attempt, Outcome outcome, long tookNanos) {
+        record(view.get().self(), attempt.task(), attempt.timeout(), outcome, tookNanos);
     }
 
     /** Adds the outcome of an attempt that this node has sent. */
     public void recordCall(Node node, TaskDefinition task, Outcome outcome, long tookNanos) {
         if (!isSelf(node)) {
-            record(node, task, outcome, tookNanos);
+            record(node, task, task.direct().timeout(), outcome, tookNanos);
         }
     }
 
-    private void record(Node node, TaskDefinition task, Outcome outcome, long tookNanos) {
+    private void record(Node node, TaskDefinition task, Duration timeout, Outcome outcome, long tookNanos) {
         long now = nanoTime.getAsLong();
         FailureStreak streak = streak(node, task.name());
         if (outcome instanceof Outcome.Succeeded) {
             streak.addSuccess(now);
-            if (task.hasChoiceOfNodes()) {
+            if (task.placement().hasChoiceOfNodes()) {
                 streak(node, ALL_TASKS).addSuccess(now);
             }
             return;
         }
-        String how = streak.describeFailure(task, outcome, tookNanos, now);
+        String how = streak.describeFailure(timeout, outcome, tookNanos, now);
         if (how != null) {
             streak.addFailure(task, how, now);
-            if (task.hasChoiceOfNodes() && mayWorkElsewhere(task, node)) {
+            if (task.placement().hasChoiceOfNodes() && mayWorkElsewhere(task, node)) {
                 streak(node, ALL_TASKS).addFailure(task, how, now);
             }
         }
@@ -144,7 +145,7 @@ public final class Verdict {
 
     /** Returns a clause that tells why the node counts as failing for the task, or null. */
     public @Nullable String failure(Node node, TaskDefinition task) {
-        if (!task.hasChoiceOfNodes()) {
+        if (!task.placement().hasChoiceOfNodes()) {
             return null;
         }
         String how = markOfTask(node, task);
@@ -163,7 +164,7 @@ public final class Verdict {
     /** Returns how the task itself keeps failing on the node, as a phrase that follows the task's name, or null. */
     @Nullable
     String markOfTask(Node node, TaskDefinition task) {
-        return task.hasChoiceOfNodes() ? mark(node, task.name()) : null;
+        return task.placement().hasChoiceOfNodes() ? mark(node, task.name()) : null;
     }
 
     @Nullable

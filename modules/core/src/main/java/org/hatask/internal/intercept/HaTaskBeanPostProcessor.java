@@ -157,7 +157,7 @@ public final class HaTaskBeanPostProcessor extends ProxyingPostProcessor {
         for (TaskDefinition task : tasks.values()) {
             if (known != null
                     && known.find(task.name())
-                            .filter(found -> found.beanName().equals(beanName))
+                            .filter(found -> found.signature().beanName().equals(beanName))
                             .isEmpty()) {
                 throw new InvalidTaskException(
                         "No node can run task '" + task + "' of '" + beanName + "' (" + target.getName()

@@ -110,7 +110,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         return advisor != null
                 && advisor.getAdvice() instanceof HaTaskInterceptor found
                 && found.tasks.values().stream()
-                        .noneMatch(task -> task.beanName().equals(beanName));
+                        .noneMatch(task -> task.signature().beanName().equals(beanName));
     }
 
     @Override
@@ -127,9 +127,10 @@ public final class HaTaskInterceptor implements MethodInterceptor {
             return AopUtils.invokeJoinpointUsingReflection(spy, invocation.getMethod(), invocation.getArguments());
         }
         Services services = engine.get();
-        SubmissionCheck.Submission call = () -> task.isReactive() || task.isSuspending()
-                ? defer(task, invocation, services)
-                : dispatch(task, invocation, services);
+        SubmissionCheck.Submission call =
+                () -> task.signature().isReactive() || task.signature().isSuspending()
+                        ? defer(task, invocation, services)
+                        : dispatch(task, invocation, services);
         Object result;
         if (CallCapture.offer(task, arguments(task, invocation))) {
             result = resultOfCapturedCall(task);
@@ -138,7 +139,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         } else {
             result = call.submit();
         }
-        if (task.isSuspending()) {
+        if (task.signature().isSuspending()) {
             return Coroutines.suspendCaller(
                     task, invocation.getArguments(), result instanceof Mono<?> mono ? mono : Mono.justOrEmpty(result));
         }
@@ -146,18 +147,20 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     }
 
     private static @Nullable Object resultOfCapturedCall(TaskDefinition task) {
-        if (!task.async() || task.isSuspending()) {
+        if (!task.signature().async() || task.signature().isSuspending()) {
             return null;
         }
         RuntimeException noResult = new IllegalStateException("Task " + task
                 + " has no result inside prepare(…). Submit the task, and pass its id to HaTasks.result(…).");
-        return task.isReactive() ? Mono.error(noResult) : CompletableFuture.failedFuture(FutureFailures.wrap(noResult));
+        return task.signature().isReactive()
+                ? Mono.error(noResult)
+                : CompletableFuture.failedFuture(FutureFailures.wrap(noResult));
     }
 
     /** Returns the arguments without the continuation of a Kotlin {@code suspend} function. */
     private static @Nullable Object[] arguments(TaskDefinition task, MethodInvocation invocation) {
         @Nullable Object[] all = invocation.getArguments();
-        int declared = task.parameterTypes().size();
+        int declared = task.signature().parameterTypes().size();
         return all.length > declared ? Arrays.copyOf(all, declared) : all;
     }
 
@@ -187,7 +190,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     /** Applies {@code @Async} to a direct call. A durable task is stored on the caller's thread, in its transaction. */
     private @Nullable Object dispatch(TaskDefinition task, MethodInvocation invocation, Services services)
             throws Throwable {
-        if (task.scheduled() && !task.isDurable() && task.flow().limit() != null) {
+        if (task.schedule().isDeclared() && !task.isDurable() && task.flow().limit() != null) {
             throw new HaTaskRejectedException(
                     "Task " + task
                             + " was not started: it is scheduled and has a limit, which a direct call would bypass."
@@ -204,10 +207,11 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     private static @Nullable Object call(TaskDefinition task, MethodInvocation invocation, Services services)
             throws Throwable {
         // With SKIP or REJECT the call is never sent to another node, so this node must have the role and the labels.
-        String lacking = task.offRole() == OffRole.FORWARD ? null : unmetRequirement(task, invocation, services);
+        String lacking =
+                task.placement().offRole() == OffRole.FORWARD ? null : unmetRequirement(task, invocation, services);
         if (lacking != null) {
             services.checks().forEach(check -> check.afterCall(task, false, null));
-            if (task.offRole() == OffRole.SKIP) {
+            if (task.placement().offRole() == OffRole.SKIP) {
                 return resultOfSkippedCall(task);
             }
             throw new HaTaskRejectedException(
@@ -217,7 +221,8 @@ public final class HaTaskInterceptor implements MethodInterceptor {
                     task.name(),
                     null);
         }
-        if (Schedulers.isInNonBlockingThread() && (task.isDurable() || !task.async())) {
+        if (Schedulers.isInNonBlockingThread()
+                && (task.isDurable() || !task.signature().async())) {
             throw blockingCallError(task);
         }
         for (CallerCheck check : services.checks()) {
@@ -229,7 +234,7 @@ public final class HaTaskInterceptor implements MethodInterceptor {
         Object result = null;
         boolean returned = false;
         try {
-            result = task.async()
+            result = task.signature().async()
                     ? services.dispatcher().callAsync(task, arguments(task, invocation))
                     : services.dispatcher().call(task, arguments(task, invocation));
             returned = true;
@@ -286,30 +291,33 @@ public final class HaTaskInterceptor implements MethodInterceptor {
     /** Describes the labels or the role that this node lacks for the call. Returns null if this node may execute the call. */
     private static @Nullable String unmetRequirement(
             TaskDefinition task, MethodInvocation invocation, Services services) {
-        Set<String> missing =
-                Labels.missing(task.requires(), services.cluster().view().self());
+        Set<String> missing = Labels.missing(
+                task.placement().requires(), services.cluster().view().self());
         if (!missing.isEmpty()) {
             return Labels.describe(missing);
         }
-        return hasRole(task, arguments(task, invocation), services) ? null : "the role " + task.role();
+        return hasRole(task, arguments(task, invocation), services)
+                ? null
+                : "the role " + task.placement().role();
     }
 
     private static boolean hasRole(TaskDefinition task, @Nullable Object[] arguments, Services services) {
         ClusterView view = services.cluster().view();
-        Partition partition = task.role() == Role.MASTER
-                ? view.partition(task.group(), task.balance().key(arguments))
+        Partition partition = task.placement().role() == Role.MASTER
+                ? view.partition(
+                        task.placement().group(), task.placement().balance().key(arguments))
                 : Partition.CLUSTER;
-        return RoleRule.allowsByLease(services.mastership(), task.role(), partition)
+        return RoleRule.allowsByLease(services.mastership(), task.placement().role(), partition)
                 && view.self().acceptsTasks();
     }
 
     private static @Nullable Object resultOfSkippedCall(TaskDefinition task) throws ReflectiveOperationException {
-        if (task.method().getReturnType() == Optional.class) {
+        if (task.signature().method().getReturnType() == Optional.class) {
             return Optional.empty();
         }
-        Object nothing = task.resultType() instanceof Class<?> type && KotlinFunctions.isUnit(type)
+        Object nothing = task.signature().resultType() instanceof Class<?> type && KotlinFunctions.isUnit(type)
                 ? type.getField("INSTANCE").get(null)
                 : null;
-        return task.async() ? CompletableFuture.completedFuture(nothing) : nothing;
+        return task.signature().async() ? CompletableFuture.completedFuture(nothing) : nothing;
     }
 }

@@ -62,8 +62,8 @@ public final class MethodSecurity {
     public static void requireUsers(
             ListableBeanFactory beans, Collection<TaskDefinition> tasks, boolean propagatesUser) {
         for (TaskDefinition task : tasks) {
-            String rule = task.scheduled() || !propagatesUser ? findRuleThatNeedsUser(beans, task) : null;
-            if (rule != null && task.scheduled()) {
+            String rule = task.schedule().isDeclared() || !propagatesUser ? findRuleThatNeedsUser(beans, task) : null;
+            if (rule != null && task.schedule().isDeclared()) {
                 throw new InvalidTaskException(
                         "Task '" + task + "' has @Scheduled and " + rule
                                 + ". A scheduled run has no user, so every run would be denied.",
@@ -84,7 +84,10 @@ public final class MethodSecurity {
      * every user could store the task, and thereby replace a waiting task, halt a key or run the failure handler.
      */
     public static void requireNoRule(ListableBeanFactory beans, TaskDefinition task) {
-        if (isSecured(beans, task.method(), AopUtils.getTargetClass(beans.getBean(task.beanName())))) {
+        if (isSecured(
+                beans,
+                task.signature().method(),
+                AopUtils.getTargetClass(beans.getBean(task.signature().beanName())))) {
             throw new InvalidTaskException(
                     "Task '" + task
                             + "' is durable and has method security, but its @MasterOnly bean does not exist on a"
@@ -95,9 +98,9 @@ public final class MethodSecurity {
 
     /** Returns the name of an enabled annotation that denies a call without a user, or null. */
     static @Nullable String findRuleThatNeedsUser(ListableBeanFactory beans, TaskDefinition task) {
-        Method method = task.method();
-        Class<?> type = ClassUtils.getUserClass(
-                Objects.requireNonNullElse(beans.getType(task.beanName(), false), method.getDeclaringClass()));
+        Method method = task.signature().method();
+        Class<?> type = ClassUtils.getUserClass(Objects.requireNonNullElse(
+                beans.getType(task.signature().beanName(), false), method.getDeclaringClass()));
         String rule = findRuleThatNeedsUser(method, type);
         return rule != null && isSecured(beans, method, type) ? "@" + ClassUtils.getShortName(rule) : null;
     }

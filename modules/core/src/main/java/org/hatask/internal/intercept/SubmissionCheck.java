@@ -73,7 +73,8 @@ public final class SubmissionCheck {
     public void requirePassed(TaskDefinition task, @Nullable Object[] arguments) {
         try {
             // A Kotlin suspend function has its continuation as another parameter.
-            if (check(task, Arrays.copyOf(arguments, task.method().getParameterCount())) instanceof Mono<?> decision) {
+            if (check(task, Arrays.copyOf(arguments, task.signature().method().getParameterCount()))
+                    instanceof Mono<?> decision) {
                 decision.contextWrite(callerContext.reactorContext()).block();
             }
         } catch (Passed e) {
@@ -109,7 +110,7 @@ public final class SubmissionCheck {
         }
         Object target = layers.get(layers.size() - 1);
         return new ReflectiveMethodInvocation(
-                layers.get(0), target, task.method(), arguments, target.getClass(), interceptors) {
+                layers.get(0), target, task.signature().method(), arguments, target.getClass(), interceptors) {
             @Override
             protected Object invokeJoinpoint() {
                 throw new Passed();
@@ -123,7 +124,7 @@ public final class SubmissionCheck {
      */
     private List<Object> layers(TaskDefinition task) throws Exception {
         List<Object> layers = new ArrayList<>();
-        Object layer = proxies.executionTarget(task.beanName());
+        Object layer = proxies.executionTarget(task.signature().beanName());
         while (layer != null) {
             layers.add(layer);
             layer = layer instanceof Advised proxy ? proxy.getTargetSource().getTarget() : null;
@@ -136,7 +137,7 @@ public final class SubmissionCheck {
         for (Object layer : layers) {
             for (Advisor advisor : layer instanceof Advised proxy ? proxy.getAdvisors() : new Advisor[0]) {
                 if ((MethodSecurity.isSecurity(advisor) || isValidation(advisor))
-                        && MethodSecurity.applies(advisor, task.method(), AopUtils.getTargetClass(layer))) {
+                        && MethodSecurity.applies(advisor, task.signature().method(), AopUtils.getTargetClass(layer))) {
                     interceptors.add(advisor.getAdvice());
                 }
             }

@@ -133,7 +133,7 @@ public final class TaskRegistrar {
 
     /** Follows Spring, which needs {@code @EnableScheduling} and does not schedule the methods of a mock. */
     public boolean isScheduleEnabled(TaskDefinition task) {
-        Object bean = beans.getSingleton(task.beanName());
+        Object bean = beans.getSingleton(task.signature().beanName());
         return isSchedulingOn() && (bean == null || !TestSupport.isMock(bean) || TestSupport.isSpy(bean));
     }
 
@@ -144,7 +144,7 @@ public final class TaskRegistrar {
 
     private void warnIfSchedulingIsOff() {
         List<String> scheduled = registry().all().stream()
-                .filter(TaskDefinition::scheduled)
+                .filter(task -> task.schedule().isDeclared())
                 .map(TaskDefinition::name)
                 .toList();
         if (!scheduled.isEmpty() && !isSchedulingOn()) {
@@ -229,9 +229,9 @@ public final class TaskRegistrar {
     }
 
     private static String describe(TaskDefinition task) {
-        Method method = task.method();
-        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + " of bean '" + task.beanName()
-                + "'";
+        Method method = task.signature().method();
+        return method.getDeclaringClass().getSimpleName() + "." + method.getName() + " of bean '"
+                + task.signature().beanName() + "'";
     }
 
     /** Returns the object that executes the bean's tasks, or null if the bean does not exist yet. */
@@ -262,12 +262,12 @@ public final class TaskRegistrar {
         }
         for (TaskDefinition task : tasks) {
             try {
-                AopUtils.selectInvocableMethod(task.method(), bean.getClass());
+                AopUtils.selectInvocableMethod(task.signature().method(), bean.getClass());
             } catch (IllegalStateException e) {
                 throw new InvalidTaskException(
                         "Task '" + task.name() + "' of bean '" + beanName
                                 + "' cannot be called: the bean is behind an interface proxy and no interface has "
-                                + task.method().getName() + ".",
+                                + task.signature().method().getName() + ".",
                         "Declare the method in an interface of the bean, or set spring.aop.proxy-target-class=true.");
             }
         }

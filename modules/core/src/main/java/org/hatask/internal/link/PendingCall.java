@@ -83,7 +83,7 @@ final class PendingCall {
         return new Frame.Call(
                 id,
                 attempt.task().name(),
-                attempt.task().signature(),
+                attempt.task().signature().text(),
                 attempt.taskId(),
                 attempt.number(),
                 attempt.partition().number(),
@@ -98,8 +98,8 @@ final class PendingCall {
     private Map<String, String> headers(boolean traced) {
         CallKeys keys = attempt.keys();
         Map<String, String> headers = new LinkedHashMap<>();
-        if (!attempt.task().group().isEmpty()) {
-            headers.put(PLACEMENT, attempt.task().placement());
+        if (!attempt.task().placement().group().isEmpty()) {
+            headers.put(PLACEMENT, attempt.task().placement().text());
         }
         if (attempt.depth() > 0) {
             headers.put(DEPTH, Integer.toString(attempt.depth()));

@@ -58,23 +58,25 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
 
     private void admit(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> responder) {
         TaskDefinition task = registry.get().find(call.task()).orElse(null);
-        if (task == null || !task.signature().equals(call.signature())) {
+        if (task == null || !task.signature().text().equals(call.signature())) {
             responder.accept(refused(
                     call,
                     Refusal.UNKNOWN_TASK,
                     task == null
                             ? "the node has no task with this name"
-                            : "the task has another signature: " + task.signature()));
+                            : "the task has another signature: "
+                                    + task.signature().text()));
             return;
         }
         // The placement is the task's group and key parameter, by which the caller chose the partition. A node whose
         // application version declares them differently can still send calls after it has dropped out of the cluster.
         String placement = call.headers().get(PendingCall.PLACEMENT);
-        if (placement != null && !placement.equals(task.placement())) {
+        if (placement != null && !placement.equals(task.placement().text())) {
             responder.accept(refused(
                     call,
                     Refusal.UNKNOWN_TASK,
-                    "the task is declared differently: " + Placements.describe(task.placement())));
+                    "the task is declared differently: "
+                            + Placements.describe(task.placement().text())));
             return;
         }
         if (call.remainingMillis() <= 0) {
@@ -88,8 +90,11 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                 task,
                 call.taskId(),
                 call.attempt(),
-                task.group().isEmpty() ? Partition.CLUSTER : new Partition(task.group(), call.partition()),
+                task.placement().group().isEmpty()
+                        ? Partition.CLUSTER
+                        : new Partition(task.placement().group(), call.partition()),
                 call.epoch(),
+                task.direct().timeout(),
                 deadline,
                 callerNode,
                 body.context(),

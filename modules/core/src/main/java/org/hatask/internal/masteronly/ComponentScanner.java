@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.hatask.MasterOnly;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Labels;
+import org.hatask.internal.definition.Placement;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.definition.TaskDefinitionFactory;
 import org.hatask.internal.definition.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -72,8 +72,7 @@ public record ComponentScanner(
     private ComponentDefinition define(String name, MasterOnly annotation, boolean hasLifecycle) {
         String declared = resolve(annotation.group());
         Set<String> requires = Labels.parse(Arrays.stream(annotation.requires()).map(this::resolve));
-        if (!declared.isEmpty()
-                && !TaskDefinitionFactory.GROUP.matcher(declared).matches()) {
+        if (!declared.isEmpty() && !Placement.GROUP.matcher(declared).matches()) {
             throw invalid(
                     name,
                     "has the invalid group name '" + declared + "'",
@@ -97,8 +96,9 @@ public record ComponentScanner(
         String group = partitions == null ? "" : declared;
         for (TaskDefinition task : tasks.get().all()) {
             if (hasLifecycle
-                    && task.beanName().equals(name)
-                    && (task.role() != Role.MASTER || !task.group().equals(group))) {
+                    && task.signature().beanName().equals(name)
+                    && (task.placement().role() != Role.MASTER
+                            || !task.placement().group().equals(group))) {
                 throw invalid(
                         name,
                         "its task '" + task + "' could run on a node where the bean is stopped",

@@ -11,7 +11,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Timeouts;
@@ -121,8 +120,9 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
             return enterWithoutRunner(StandbyState.ACTIVE);
         }
         Set<String> taskBeans = scanner.tasks().get().all().stream()
-                .filter(task -> task.role() == Role.MASTER && task.group().equals(partition.group()))
-                .map(TaskDefinition::beanName)
+                .filter(task -> task.placement().role() == Role.MASTER
+                        && task.placement().group().equals(partition.group()))
+                .map(task -> task.signature().beanName())
                 .collect(Collectors.toSet());
         MastershipRunner runner = new MastershipRunner(componentsOf(partition).toList(), taskBeans, epoch, host);
         MastershipRunner previous = runners.put(partition, runner);

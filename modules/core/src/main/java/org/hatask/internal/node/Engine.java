@@ -139,8 +139,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
         MasterTaskWatch masterTasks = new MasterTaskWatch(executor::usualDuration);
         executor.reportRunsTo((attempt, outcome, tookNanos) -> {
-            verdict.recordRun(attempt.task(), outcome, tookNanos);
-            masterTasks.recordRun(attempt.task(), attempt.taskId(), outcome, tookNanos, System.nanoTime());
+            verdict.recordRun(attempt, outcome, tookNanos);
+            masterTasks.recordRun(attempt, outcome, tookNanos, System.nanoTime());
         });
         marks = new MarkPublisher(this, masterTasks, context, idleSleep);
         memoryPort = network == null ? null : new MemoryPort(network);
@@ -271,7 +271,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         MethodSecurity.requireUsers(context.getBeanFactory(), tasks().all(), settings.propagateUser());
         context.getBeanProvider(ColdStandby.class)
                 .ifAvailable(cold -> tasks().all().stream()
-                        .filter(task -> task.isDurable() && cold.contains(task.beanName()))
+                        .filter(task -> task.isDurable()
+                                && cold.contains(task.signature().beanName()))
                         .forEach(task -> MethodSecurity.requireNoRule(context.getBeanFactory(), task)));
         cluster.readiness.listenForStartup();
     }

@@ -180,7 +180,7 @@ public final class MarkPublisher {
                 }
             } else if (engine.tasks()
                     .find(name)
-                    .filter(task -> task.role() == Role.MASTER || isExcluded(task, node, view))
+                    .filter(task -> task.placement().role() == Role.MASTER || isExcluded(task, node, view))
                     .isPresent()) {
                 found.add(finding(node, VisibleMark.Kind.FAILING, name, "task " + name + " " + how));
             }
@@ -190,12 +190,14 @@ public final class MarkPublisher {
 
     /** Returns whether a failing task is evidence against the node, which it is not if the task fails everywhere. */
     private boolean isExcluded(TaskDefinition task, Node node, ClusterView view) {
-        if (task.role() == Role.MASTER || task.role() == Role.ALL) {
+        if (task.placement().role() == Role.MASTER || task.placement().role() == Role.ALL) {
             return false;
         }
-        List<Node> candidates =
-                RoleRouter.compatible(RoleRouter.candidates(view, task, view.partition(task.group(), null)), task);
-        return (task.isStored() || task.offRole() == OffRole.FORWARD)
+        List<Node> candidates = RoleRouter.compatible(
+                RoleRouter.candidates(
+                        view, task, view.partition(task.placement().group(), null)),
+                task);
+        return (task.isStored() || task.placement().offRole() == OffRole.FORWARD)
                 && verdict.ask(node, task, candidates.stream()) != Verdict.Answer.RUN;
     }
 

@@ -31,9 +31,12 @@ final class RequiredLabels {
 
     RequiredLabels addTasks(Collection<TaskDefinition> tasks) {
         for (TaskDefinition task : tasks) {
-            missingByTask.put(task.name(), missing(task.requires()));
-            if (task.role() == Role.MASTER) {
-                addForMaster("Task '" + task + "'", task.group(), task.requires());
+            missingByTask.put(task.name(), missing(task.placement().requires()));
+            if (task.placement().role() == Role.MASTER) {
+                addForMaster(
+                        "Task '" + task + "'",
+                        task.placement().group(),
+                        task.placement().requires());
             }
         }
         return this;

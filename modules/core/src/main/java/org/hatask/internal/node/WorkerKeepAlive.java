@@ -75,7 +75,8 @@ public final class WorkerKeepAlive
 
     /** Returns whether the application has work that arrives without a link. */
     private boolean waitsForWork() {
-        return engine.tasks().all().stream().anyMatch(task -> task.isDurable() || task.scheduled())
+        return engine.tasks().all().stream()
+                        .anyMatch(task -> task.isDurable() || task.schedule().isDeclared())
                 || context.getBeanNamesForAnnotation(MasterOnly.class).length > 0;
     }
 

@@ -116,9 +116,10 @@ public final class TaskObservations implements TaskObserver {
     public RunObserver scheduledRunStarted(TaskDefinition task) {
         RunObserver[] entered = {RunObserver.NONE};
         guarded(() -> {
-            Object bean = beans.getBean(task.beanName());
+            Object bean = beans.getBean(task.signature().beanName());
             ScheduledTaskObservationContext context = new ScheduledTaskObservationContext(
-                    Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean), task.method());
+                    Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(bean), bean),
+                    task.signature().method());
             Observation run = ScheduledTaskObservationDocumentation.TASKS_SCHEDULED_EXECUTION.start(
                     null,
                     new DefaultScheduledTaskObservationConvention(),
@@ -241,7 +242,7 @@ public final class TaskObservations implements TaskObserver {
         observation
                 .contextualName(task.name() + nameSuffix)
                 .lowCardinalityKeyValue("ha.task.name", task.name())
-                .lowCardinalityKeyValue("ha.task.role", lower(task.role()))
+                .lowCardinalityKeyValue("ha.task.role", lower(task.placement().role()))
                 .highCardinalityKeyValue("ha.task.id", taskId);
     }
 

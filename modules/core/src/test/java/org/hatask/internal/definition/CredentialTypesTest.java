@@ -81,6 +81,7 @@ class CredentialTypesTest {
 
     @Test
     void aDirectTaskMayDeclareTheseTypes() {
-        assertThat(Tasks.of(Direct.class, "run").parameterTypes()).containsExactly(Jwt.class, UserDetails.class);
+        assertThat(Tasks.of(Direct.class, "run").signature().parameterTypes())
+                .containsExactly(Jwt.class, UserDetails.class);
     }
 }

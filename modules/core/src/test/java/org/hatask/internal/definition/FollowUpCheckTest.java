@@ -74,7 +74,7 @@ class FollowUpCheckTest {
     void chainsAndPlaceholdersAreAccepted() {
         TaskRegistry tasks = registry(null, null, null, "alert");
 
-        assertThat(tasks.find("durable").orElseThrow().then()).isEqualTo("close");
+        assertThat(tasks.find("durable").orElseThrow().stored().then()).isEqualTo("close");
         assertThat(tasks.defaultFailureHandler()).isEqualTo(tasks.find("alert"));
     }
 
@@ -82,8 +82,8 @@ class FollowUpCheckTest {
     void anEmptyPropertyRemovesTheAttribute() {
         TaskDefinition task = registry("durable", "", "", null).find("durable").orElseThrow();
 
-        assertThat(task.then()).isNull();
-        assertThat(task.onFailure()).isNull();
+        assertThat(task.stored().then()).isNull();
+        assertThat(task.stored().onFailure()).isNull();
     }
 
     @ParameterizedTest

@@ -90,29 +90,31 @@ class TaskDefinitionFactoryTest {
     void theAnnotationIsReadWithPlaceholders() {
         TaskDefinition book = tasksOf(Desk.class).get("desk.book");
 
-        assertThat(book.role()).isEqualTo(Role.MASTER);
-        assertThat(book.timeout()).isEqualTo(Duration.ofSeconds(7));
-        assertThat(book.offRole()).isEqualTo(OffRole.REJECT);
+        assertThat(book.placement().role()).isEqualTo(Role.MASTER);
+        assertThat(book.direct().timeout()).isEqualTo(Duration.ofSeconds(7));
+        assertThat(book.placement().offRole()).isEqualTo(OffRole.REJECT);
         assertThat(book.retry().maxAttempts()).isEqualTo(3);
         assertThat(book.retry().delay()).isEqualTo(Duration.ofMillis(50));
-        assertThat(book.async()).isFalse();
+        assertThat(book.signature().async()).isFalse();
     }
 
     @Test
     void defaultsAreNoRetryAnyNodeAndTheTimeoutOfAllTasks() {
         TaskDefinition later = tasksOf(Desk.class).get("desk.later");
 
-        assertThat(later.role()).isEqualTo(Role.ANY);
+        assertThat(later.placement().role()).isEqualTo(Role.ANY);
         assertThat(later.retry().maxAttempts()).isEqualTo(1);
-        assertThat(later.timeout()).isEqualTo(Duration.ofMinutes(10));
-        assertThat(later.async()).isTrue();
-        assertThat(later.resultType().getTypeName()).contains("List<").contains("Money");
+        assertThat(later.direct().timeout()).isEqualTo(Duration.ofMinutes(10));
+        assertThat(later.signature().async()).isTrue();
+        assertThat(later.signature().resultType().getTypeName())
+                .contains("List<")
+                .contains("Money");
     }
 
     @Test
     void onlyAnnotatedMethodsAreTasksAndTheirNameCanBeGiven() {
         assertThat(tasksOf(Desk.class)).containsOnlyKeys("desk.book", "night", "desk.later");
-        assertThat(tasksOf(Desk.class).get("night").scheduled()).isTrue();
+        assertThat(tasksOf(Desk.class).get("night").schedule().isDeclared()).isTrue();
         assertThat(TaskDefinitionFactory.hasTasks(Desk.class)).isTrue();
         assertThat(TaskDefinitionFactory.hasTasks(String.class)).isFalse();
     }
@@ -146,11 +148,11 @@ class TaskDefinitionFactoryTest {
 
         TaskDefinition book = byName(factory.definitions("desk", Desk.class)).get("desk.book");
 
-        assertThat(book.role()).isEqualTo(Role.WORKER);
-        assertThat(book.timeout()).isEqualTo(Duration.ofSeconds(1));
-        assertThat(book.slowAfter()).isEqualTo(Duration.ofMillis(300));
-        assertThat(book.onNodeLoss()).isEqualTo(NodeLoss.FAIL);
-        assertThat(book.offRole()).isEqualTo(OffRole.REJECT);
+        assertThat(book.placement().role()).isEqualTo(Role.WORKER);
+        assertThat(book.direct().timeout()).isEqualTo(Duration.ofSeconds(1));
+        assertThat(book.direct().slowAfter()).isEqualTo(Duration.ofMillis(300));
+        assertThat(book.retry().onNodeLoss()).isEqualTo(NodeLoss.FAIL);
+        assertThat(book.placement().offRole()).isEqualTo(OffRole.REJECT);
         assertThat(book.retry().maxAttempts()).isEqualTo(5);
         assertThat(book.retry().delay()).isEqualTo(Duration.ofMillis(50));
     }
@@ -270,19 +272,19 @@ class TaskDefinitionFactoryTest {
     void aLongTimeoutAloneDeclaresALongTask() {
         TaskDefinition report = tasksOf(Night.class).get("desk.report");
 
-        assertThat(report.timeout()).hasHours(3);
-        assertThat(report.slowAfter()).hasMinutes(90);
-        assertThat(report.asRun().timeout()).hasHours(3);
+        assertThat(report.direct().timeout()).hasHours(3);
+        assertThat(report.direct().slowAfter()).hasMinutes(90);
+        assertThat(report.stored().timeout()).hasHours(3);
     }
 
     @Test
     void theDefaultLimitsApplyOnlyToDirectCalls() {
         TaskDefinition other = tasksOf(Night.class).get("desk.other");
 
-        assertThat(other.timeout()).hasMinutes(10);
-        assertThat(other.slowAfter()).hasSeconds(1);
-        assertThat(other.asRun().timeout()).isEqualTo(TaskDefinition.NO_LIMIT);
-        assertThat(other.asRun().slowAfter()).isEqualTo(TaskDefinition.NO_LIMIT);
+        assertThat(other.direct().timeout()).hasMinutes(10);
+        assertThat(other.direct().slowAfter()).hasSeconds(1);
+        assertThat(other.stored().timeout()).isEqualTo(TaskDefinition.NO_LIMIT);
+        assertThat(other.stored().slowAfter()).isEqualTo(TaskDefinition.NO_LIMIT);
     }
 
     @Test
@@ -290,8 +292,8 @@ class TaskDefinitionFactoryTest {
         Map<String, TaskDefinition> tasks = tasksOf(WholeType.class);
 
         assertThat(tasks).containsOnlyKeys("desk.one", "desk.two");
-        assertThat(tasks.get("desk.one").role()).isEqualTo(Role.MASTER);
-        assertThat(tasks.get("desk.two").role()).isEqualTo(Role.WORKER);
+        assertThat(tasks.get("desk.one").placement().role()).isEqualTo(Role.MASTER);
+        assertThat(tasks.get("desk.two").placement().role()).isEqualTo(Role.WORKER);
     }
 
     abstract static class CrudService<T> {
@@ -374,7 +376,7 @@ class TaskDefinitionFactoryTest {
         Map<String, TaskDefinition> tasks = tasksOf(Implementation.class);
 
         assertThat(tasks).containsOnlyKeys("desk.price", "svc.serve");
-        assertThat(tasks.get("desk.price").parameterTypes()).containsExactly(Money.class);
+        assertThat(tasks.get("desk.price").signature().parameterTypes()).containsExactly(Money.class);
     }
 
     /** Types that can only be validated by their values, at the time of a call. */
@@ -612,11 +614,14 @@ class TaskDefinitionFactoryTest {
     void theValueOfAMonoIsTheResult() {
         TaskDefinition values = tasksOf(Reactive.class).get("desk.values");
 
-        assertThat(values.isReactive()).isTrue();
-        assertThat(values.async()).isTrue();
-        assertThat(values.resultType().getTypeName()).isEqualTo("java.util.List<" + Money.class.getName() + ">");
-        assertThat(tasksOf(Reactive.class).get("desk.nothing").resultType()).isEqualTo(Void.class);
-        assertThat(tasksOf(Desk.class).get("desk.later").isReactive()).isFalse();
+        assertThat(values.signature().isReactive()).isTrue();
+        assertThat(values.signature().async()).isTrue();
+        assertThat(values.signature().resultType().getTypeName())
+                .isEqualTo("java.util.List<" + Money.class.getName() + ">");
+        assertThat(tasksOf(Reactive.class).get("desk.nothing").signature().resultType())
+                .isEqualTo(Void.class);
+        assertThat(tasksOf(Desk.class).get("desk.later").signature().isReactive())
+                .isFalse();
     }
 
     enum Colour {
@@ -644,11 +649,13 @@ class TaskDefinitionFactoryTest {
     void theBalanceIsTheAnnotationsElseTheDefaultAndTheKeyIsFoundInInterfacesToo() {
         Map<String, TaskDefinition> tasks = tasksOf(Keys.class);
 
-        assertThat(tasks.get("desk.inInterface").balance()).isEqualTo(new BalanceSettings(Balance.CONSISTENT_HASH, 1));
-        assertThat(tasks.get("desk.byDefault").balance()).isEqualTo(new BalanceSettings(Balance.RANDOM, 0));
-        assertThat(tasks.get("desk.without").balance())
+        assertThat(tasks.get("desk.inInterface").placement().balance())
+                .isEqualTo(new BalanceSettings(Balance.CONSISTENT_HASH, 1));
+        assertThat(tasks.get("desk.byDefault").placement().balance()).isEqualTo(new BalanceSettings(Balance.RANDOM, 0));
+        assertThat(tasks.get("desk.without").placement().balance())
                 .isEqualTo(new BalanceSettings(Balance.LOCAL_FIRST, BalanceSettings.NO_KEY));
-        assertThat(tasks.get("desk.without").balance().key(new Object[] {"x"})).isNull();
+        assertThat(tasks.get("desk.without").placement().balance().key(new Object[] {"x"}))
+                .isNull();
     }
 
     @Test
@@ -680,6 +687,7 @@ class TaskDefinitionFactoryTest {
 
         assertThat(byName(factory.definitions("desk", Keys.class))
                         .get("desk.without")
+                        .placement()
                         .balance()
                         .strategy())
                 .isEqualTo(Balance.WEIGHTED);
@@ -816,8 +824,9 @@ class TaskDefinitionFactoryTest {
         assertThat(factory.definitions("desk", Keyed.class).values())
                 .singleElement()
                 .satisfies(task -> {
-                    assertThat(task.group()).isEqualTo("accounts");
-                    assertThat(task.balance().key(new Object[] {"a", "b"})).isEqualTo("b");
+                    assertThat(task.placement().group()).isEqualTo("accounts");
+                    assertThat(task.placement().balance().key(new Object[] {"a", "b"}))
+                            .isEqualTo("b");
                 });
         assertRefused(factory, OfWorkers.class, "the role ANY", "role = MASTER");
         assertRefused(factory, KeyOfUnknownGroup.class, "is not set", "ha.groups.orders.partitions=64");
@@ -831,7 +840,7 @@ class TaskDefinitionFactoryTest {
                 text -> text, Tasks.DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, null);
 
         assertThat(factory.definitions("desk", Keyed.class).values())
-                .extracting(TaskDefinition::group)
+                .extracting(task -> task.placement().group())
                 .containsExactly("");
     }
 
@@ -949,7 +958,7 @@ class TaskDefinitionFactoryTest {
                 Map.of("accounts", 64));
 
         assertThat(factory.definitions("bank", Bank.class).values())
-                .extracting(TaskDefinition::group)
+                .extracting(task -> task.placement().group())
                 .containsExactly("");
     }
 }

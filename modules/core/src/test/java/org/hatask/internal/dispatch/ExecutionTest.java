@@ -287,7 +287,7 @@ class ExecutionTest {
             if (action instanceof Action.SendAttempt next) {
                 nodes.add(next.node().id());
                 if (next.node().equals(n1)) {
-                    verdict.recordRun(next.attempt().task(), outcome, 0); // As the executor does.
+                    verdict.recordRun(next.attempt(), outcome, 0); // As the executor does.
                 }
                 execution.onOutcome(next.node(), outcome);
             } else {
@@ -410,7 +410,7 @@ class ExecutionTest {
 
         for (Execution call : calls) {
             Outcome failed = Outcome.Failed.of(new IOException());
-            verdict.recordRun(Tasks.of(Desk.class, "retried"), failed, 0);
+            verdict.recordRun(Tasks.call(Tasks.of(Desk.class, "retried"), "t1"), failed, 0);
             call.onOutcome(n1, failed);
         }
         pass(calls.get(0).next());
@@ -983,7 +983,7 @@ class ExecutionTest {
 
     private static Node with(Node node, String method) {
         TaskDefinition task = Tasks.of(Desk.class, method);
-        return node.withTasks(NodeTasks.of(Map.of(task.name(), task.signature())));
+        return node.withTasks(NodeTasks.of(Map.of(task.name(), task.signature().text())));
     }
 
     private static Node withOtherSignature(Node node, String method) {
@@ -1198,7 +1198,7 @@ class ExecutionTest {
         assertThat(secondsUntilTheMasterRejects()).isEqualTo(10);
 
         verdict.recordRun(
-                Tasks.of(Desk.class, "retriedOnMaster"),
+                Tasks.call(Tasks.of(Desk.class, "retriedOnMaster"), "t1"),
                 TIMED_OUT,
                 Duration.ofSeconds(10).toNanos());
 

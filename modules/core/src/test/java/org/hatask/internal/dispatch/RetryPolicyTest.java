@@ -19,6 +19,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.HaTask;
+import org.hatask.NodeLoss;
 import org.hatask.RemoteTaskException;
 import org.hatask.SchemaException;
 import org.hatask.SnoozeException;
@@ -85,7 +86,8 @@ class RetryPolicyTest {
     @ParameterizedTest
     @CsvSource({", , , 16", "PT0S, PT0S, , 3601", "PT1S, PT10S, , 364", "PT2H, PT2H, , 8", ", , PT1M, 66"})
     void thePausesForAReadOnlyDatabaseAddUpToAnHour(Duration delay, Duration maxDelay, Duration period, int attempts) {
-        RetrySettings settings = new RetrySettings(1, delay, 2, maxDelay, 0, List.of(), List.of(), true);
+        RetrySettings settings =
+                new RetrySettings(1, delay, 2, maxDelay, 0, List.of(), List.of(), true, NodeLoss.RERUN);
         RetryPolicy policy = RetryPolicy.forRuns(settings).whileReadOnly(period);
 
         assertThat(policy.allowedFailures(READ_ONLY, 1, true)).isEqualTo(attempts);
@@ -200,6 +202,6 @@ class RetryPolicyTest {
 
     private static RetrySettings settings(
             List<Class<? extends Throwable>> retryFor, List<Class<? extends Throwable>> noRetryFor) {
-        return new RetrySettings(1, null, 2, null, 0, retryFor, noRetryFor, false);
+        return new RetrySettings(1, null, 2, null, 0, retryFor, noRetryFor, false, NodeLoss.RERUN);
     }
 }

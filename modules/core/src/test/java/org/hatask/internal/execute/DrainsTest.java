@@ -105,13 +105,14 @@ class DrainsTest {
 
     private boolean start(String task, long takes, int depth) {
         TaskDefinition definition = tasks.computeIfAbsent(task, method -> Tasks.of(Desk.class, method));
-        long deadline = nanos() + definition.timeout().toNanos();
+        long deadline = nanos() + definition.direct().timeout().toNanos();
         Attempt attempt = new Attempt(
                 definition,
                 "t" + ++calls,
                 1,
                 Partition.CLUSTER,
                 7,
+                definition.direct().timeout(),
                 deadline,
                 "n2",
                 "",

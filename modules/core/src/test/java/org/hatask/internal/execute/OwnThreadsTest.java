@@ -16,6 +16,7 @@ import org.hatask.TaskKey;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.supervision.IdleSleep;
 import org.jspecify.annotations.Nullable;
@@ -103,12 +104,14 @@ class OwnThreadsTest {
 
     private Attempt attempt(String method, int depth) {
         String id = "t" + ++calls;
+        TaskDefinition task = Tasks.of(StudioBean.class, method);
         return new Attempt(
-                Tasks.of(StudioBean.class, method),
+                task,
                 id,
                 1,
                 Partition.CLUSTER,
                 1,
+                task.direct().timeout(),
                 nanos.get() + Duration.ofHours(1).toNanos(),
                 "n7",
                 "",

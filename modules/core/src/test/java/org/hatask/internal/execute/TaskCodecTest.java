@@ -55,7 +55,7 @@ class TaskCodecTest {
         Exception error = new IllegalStateException("closed");
         error.setStackTrace(new StackTraceElement[] {new StackTraceElement("Desk", "book", "Desk.java", 7)});
 
-        byte[] signature = book.signature().getBytes(StandardCharsets.UTF_8);
+        byte[] signature = book.signature().text().getBytes(StandardCharsets.UTF_8);
         assertThat(Fixtures.ofEachVersion("wire/signature.txt", signature)).containsOnly(signature);
         for (byte[] body : Fixtures.ofEachVersion("wire/call.txt", call)) {
             assertThat(CallBody.decode(body).context()).isEqualTo("context");

@@ -744,6 +744,7 @@ class TaskExecutorTest {
                 1,
                 Partition.CLUSTER,
                 0,
+                Tasks.DEFAULTS.timeout(),
                 nanoTime() + time.toNanos(),
                 "n7",
                 "",

@@ -53,6 +53,11 @@ public final class Tasks {
         return of(Unstorable.class, "run", text -> text.replace("${cron}", "0,".repeat(500) + "0 * * * * *"));
     }
 
+    /** Returns a first attempt of a direct call, for a test in which the deadline does not matter. */
+    public static Attempt call(TaskDefinition task, String taskId) {
+        return new Attempt(task, taskId, 1, 0, 0, "n1");
+    }
+
     /** Returns a first attempt of the task whose deadline is {@code time} from now. */
     public static Attempt attempt(TaskDefinition task, Duration time) {
         return new Attempt(task, "t1", 1, 0, System.nanoTime() + time.toNanos(), "n1");

@@ -154,7 +154,8 @@ final class HealthFixture implements HealthListener {
     }
 
     Attempt attempt(TaskDefinition task) {
-        return new Attempt(task, "t" + ++tasks, 1, 0, nanos + task.timeout().toNanos(), "n1");
+        return new Attempt(
+                task, "t" + ++tasks, 1, 0, nanos + task.direct().timeout().toNanos(), "n1");
     }
 
     /** Starts an attempt. Returns null if the node is not admitted. */

@@ -69,13 +69,20 @@ class MasterTaskWatchTest {
     private void runEverySecond(int times, TaskDefinition task, Outcome outcome) {
         for (int i = 0; i < times; i++) {
             now += Duration.ofSeconds(1).toNanos();
-            watch.recordRun(task, "call" + now, outcome, task.timeout().toNanos(), now);
+            watch.recordRun(
+                    Tasks.call(task, "call" + now),
+                    outcome,
+                    task.direct().timeout().toNanos(),
+                    now);
         }
     }
 
     private Collection<MasterTaskProblem> problemsWith(int calls, TaskDefinition task, int seconds) {
         Duration time = Duration.ofSeconds(seconds);
-        return watch.problems(Collections.nCopies(calls, new OpenAttempt(task, time, time)), now)
+        return watch.problems(
+                        Collections.nCopies(
+                                calls, new OpenAttempt(task, task.direct().timeout(), time, time)),
+                        now)
                 .values();
     }
 
@@ -103,7 +110,7 @@ class MasterTaskWatchTest {
     @Test
     void theRetriesOfACallCountAgainstTheNodeButNotInTheReport() {
         for (int attempt = 0; attempt < 12; attempt++) {
-            watch.recordRun(settle, "call" + attempt % 4, FAILED, 0, now);
+            watch.recordRun(Tasks.call(settle, "call" + attempt % 4), FAILED, 0, now);
         }
 
         assertThat(problems()).isEmpty();
@@ -188,8 +195,7 @@ class MasterTaskWatchTest {
             assertThat(problemsWith(5, Tasks.of(Desk.class, name), 119)).isEmpty();
             assertThat(problemsWith(5, Tasks.of(Desk.class, name), 120)).hasSize(1);
         }
-        assertThat(problemsWith(5, Tasks.of(Desk.class, "stored").asRun(), 3600))
-                .isEmpty();
+        assertThat(problemsWith(5, Tasks.of(Desk.class, "stored"), 3600)).isEmpty();
     }
 
     @Test
@@ -199,7 +205,7 @@ class MasterTaskWatchTest {
 
     @Test
     void theFailuresOfAStoredTaskCountAgainstTheNodeButNotInTheReport() {
-        TaskDefinition stored = Tasks.of(Desk.class, "stored").asRun();
+        TaskDefinition stored = Tasks.of(Desk.class, "stored");
         runEverySecond(40, stored, TIMED_OUT);
         runEverySecond(40, stored, FAILED);
 

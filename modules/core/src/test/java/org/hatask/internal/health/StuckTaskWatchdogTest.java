@@ -98,7 +98,12 @@ class StuckTaskWatchdogTest {
         TaskDefinition task = Tasks.of(SampleTasks.class, method);
         return executor.submit(
                 new Attempt(
-                        task, method + "-1", 1, 0, nanos.get() + task.timeout().toNanos(), "n7"),
+                        task,
+                        method + "-1",
+                        1,
+                        0,
+                        nanos.get() + task.direct().timeout().toNanos(),
+                        "n7"),
                 () -> new Object[0],
                 null);
     }

@@ -94,8 +94,8 @@ class VerdictTest {
     private void run(int times, TaskDefinition task, Outcome outcome, long tookNanos) {
         for (int i = 0; i < times; i++) {
             now += tookNanos;
-            verdict.recordRun(task, outcome, tookNanos);
-            masterTasks.recordRun(task, "call" + now, outcome, tookNanos, now);
+            verdict.recordRun(Tasks.call(task, "call" + now), outcome, tookNanos);
+            masterTasks.recordRun(Tasks.call(task, "call" + now), outcome, tookNanos, now);
         }
     }
 
@@ -208,7 +208,9 @@ class VerdictTest {
 
     @Test
     void tasksThatTheOtherNodesLackOrFailExcludeANodeFromNoOtherTask() {
-        Node older = aNode("n2", "i2").build().withTasks(NodeTasks.of(Map.of(any.name(), any.signature())));
+        Node older = aNode("n2", "i2")
+                .build()
+                .withTasks(NodeTasks.of(Map.of(any.name(), any.signature().text())));
         Map<String, String> failing = four.stream().collect(Collectors.toMap(TaskDefinition::name, task -> "fails"));
         Node n3 = aNode("n3", "i3")
                 .build()
@@ -290,7 +292,7 @@ class VerdictTest {
 
     @Test
     void aHandOverWaitsAMinuteForAnotherMasterTaskWhoseSuccessCancelsIt() {
-        open.add(new OpenAttempt(report, Duration.ofSeconds(9), Duration.ofSeconds(9)));
+        open.add(new OpenAttempt(report, report.direct().timeout(), Duration.ofSeconds(9), Duration.ofSeconds(9)));
         run(5, master, TIMED_OUT, SECOND);
         assertThat(marksAfter(0, null).handOver()).isNull();
         run(59, master, TIMED_OUT, SECOND);
@@ -353,7 +355,7 @@ class VerdictTest {
         run(99, master, TIMED_OUT, SECOND / 2);
         assertThat(marksAfter(0, null).handOver()).as("exceptions and queues").isNull();
         for (int i = 0; i < 99; i++) {
-            masterTasks.recordRun(master, "call" + now, TIMED_OUT, SECOND, now);
+            masterTasks.recordRun(Tasks.call(master, "call" + now), TIMED_OUT, SECOND, now);
         }
         assertThat(marksAfter(9, null).handOver()).as("one peak").isNull();
         run(1, master, SUCCEEDED, 0);

@@ -30,8 +30,13 @@ import org.hatask.Role;
 import org.hatask.TaskResultException;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.BalanceSettings;
+import org.hatask.internal.definition.DirectSettings;
 import org.hatask.internal.definition.FlowSettings;
+import org.hatask.internal.definition.Placement;
 import org.hatask.internal.definition.RetrySettings;
+import org.hatask.internal.definition.ScheduleSettings;
+import org.hatask.internal.definition.Signature;
+import org.hatask.internal.definition.StoredSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.Attempt;
@@ -94,32 +99,26 @@ final class TestTasks {
         try {
             return new TaskDefinition(
                     name,
-                    "bean",
-                    String.class.getMethod("trim"),
-                    Role.ANY,
-                    "",
-                    Set.of(),
-                    new FlowSettings(0, null, BalanceSettings.NO_KEY),
-                    null,
-                    null,
-                    new RetrySettings(1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of(), false),
-                    NodeLoss.RERUN,
-                    Duration.ofMinutes(1),
-                    Duration.ofSeconds(1),
-                    false,
-                    new TaskDefinition.RunLimits(TaskDefinition.NO_LIMIT, TaskDefinition.NO_LIMIT, null, 0, null),
-                    OffRole.FORWARD,
+                    new Signature(
+                            "bean",
+                            String.class.getMethod("trim"),
+                            List.of(String.class),
+                            String.class,
+                            signature,
+                            false),
                     Delivery.DIRECT,
-                    new BalanceSettings(Balance.ROUND_ROBIN, BalanceSettings.NO_KEY),
-                    false,
-                    List.of(),
-                    Duration.ZERO,
-                    Misfire.RUN_ONCE,
-                    false,
-                    false,
-                    List.of(String.class),
-                    String.class,
-                    signature);
+                    new Placement(
+                            Role.ANY,
+                            "",
+                            Set.of(),
+                            OffRole.FORWARD,
+                            new BalanceSettings(Balance.ROUND_ROBIN, BalanceSettings.NO_KEY)),
+                    new FlowSettings(0, null, BalanceSettings.NO_KEY, 0),
+                    new RetrySettings(
+                            1, Duration.ZERO, 1, Duration.ZERO, 0, List.of(), List.of(), false, NodeLoss.RERUN),
+                    new DirectSettings(Duration.ofMinutes(1), Duration.ofSeconds(1), false, false),
+                    new StoredSettings(TaskDefinition.NO_LIMIT, TaskDefinition.NO_LIMIT, null, null, null, null),
+                    new ScheduleSettings(false, List.of(), Duration.ZERO, Misfire.RUN_ONCE));
         } catch (NoSuchMethodException e) {
             throw new AssertionError(e);
         }

@@ -47,7 +47,7 @@ public final class DurableEventListener extends ApplicationListenerMethodAdapter
             Method method,
             @Nullable TransactionPhase phase,
             Supplier<TaskManager> manager) {
-        super(task.beanName(), beanClass, method);
+        super(task.signature().beanName(), beanClass, method);
         this.task = task.name();
         this.phase = phase;
         this.manager = manager;

@@ -100,9 +100,9 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     public @Nullable Object call(TaskDefinition task, @Nullable Object[] arguments) {
         PreparedSubmission submission = new PreparedSubmission(new CheckedCall(
                 task, serializeArguments(task, arguments), task.flow().key(arguments)));
-        if (!task.async() || staging() != null) {
+        if (!task.signature().async() || staging() != null) {
             submission.submit();
-            return task.async() ? resultOfUnreleasedChild(task.name()) : null;
+            return task.signature().async() ? resultOfUnreleasedChild(task.name()) : null;
         }
         String id = manager.nextId();
         TransactionResult<@Nullable Object> result = new TransactionResult<>(id);
@@ -144,7 +144,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + "' is not durable: annotate it with @HaTask(delivery = DURABLE). Durable tasks are "
                     + durableNames() + ".");
         }
-        int expected = definition.parameterTypes().size();
+        int expected = definition.signature().parameterTypes().size();
         if (arguments.length != expected) {
             throw new IllegalArgumentException("Task '" + task + "' takes " + expected
                     + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");

@@ -154,7 +154,7 @@ public final class ManualRuntime {
     /** Makes the first attempt of an additional run, and returns its error. */
     public Optional<Throwable> runSchedule(String name, String id, Instant time) {
         TaskDefinition task = definition(name);
-        if (id.isEmpty() && !task.scheduled()) {
+        if (id.isEmpty() && !task.schedule().isDeclared()) {
             throw new IllegalArgumentException(
                     "Task " + name + " is not @Scheduled. For a schedule of HaSchedules, also pass its id.");
         }
@@ -204,7 +204,7 @@ public final class ManualRuntime {
     private TaskDefinition definition(String name) {
         TaskRegistry registry = dependencies.registry().get();
         return registry.find(name)
-                .filter(task -> task.isStored() || task.scheduled())
+                .filter(task -> task.isStored() || task.schedule().isDeclared())
                 .orElseThrow(() -> new IllegalArgumentException("There is no durable or scheduled task " + name
                         + ". The tasks are " + manager.reads().ownNames() + "."));
     }

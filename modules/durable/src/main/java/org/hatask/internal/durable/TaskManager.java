@@ -88,7 +88,9 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
                             this, dependencies, () -> Instant.now().plus(clockOffset));
         }
         // A test can also run a schedule that is switched off.
-        if (registry().all().stream().noneMatch(task -> task.isStored() || (test != null && task.scheduled()))) {
+        if (registry().all().stream()
+                .noneMatch(task ->
+                        task.isStored() || (test != null && task.schedule().isDeclared()))) {
             return idle;
         }
         return test != null
@@ -225,7 +227,7 @@ public final class TaskManager implements EngineLifecycle, DurableWork, Supervis
 
     /** Returns whether a task of this node is {@code @Scheduled}, with or without a task store. */
     public boolean hasScheduledTasks() {
-        return registry().all().stream().anyMatch(TaskDefinition::scheduled);
+        return registry().all().stream().anyMatch(task -> task.schedule().isDeclared());
     }
 
     public TaskReads reads() {

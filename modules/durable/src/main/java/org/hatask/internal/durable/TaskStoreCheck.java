@@ -17,8 +17,8 @@ final class TaskStoreCheck {
         refuseIf(tasks.defaultFailureHandler().isPresent(), "ha.durable.on-failure is set");
         // These declarations come first, because they are the reason why the tasks that they name are durable.
         for (TaskDefinition task : tasks.all()) {
-            refuseIf(task.then() != null, "Task '" + task + "' has then");
-            refuseIf(task.onFailure() != null, "Task '" + task + "' has onFailure");
+            refuseIf(task.stored().then() != null, "Task '" + task + "' has then");
+            refuseIf(task.stored().onFailure() != null, "Task '" + task + "' has onFailure");
         }
         for (TaskDefinition task : tasks.all()) {
             refuseIf(task.isDurable(), "Task '" + task + "' is durable");

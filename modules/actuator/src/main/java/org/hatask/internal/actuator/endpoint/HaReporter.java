@@ -250,8 +250,8 @@ public final class HaReporter {
     private MissingLabels missingLabels(ClusterView view) {
         return new MissingLabels(
                 engine.tasks().all().stream()
-                        .filter(task ->
-                                task.role() != Role.MASTER && !task.requires().isEmpty())
+                        .filter(task -> task.placement().role() != Role.MASTER
+                                && !task.placement().requires().isEmpty())
                         .collect(Collectors.toMap(TaskDefinition::name, task -> RoleRouter.missingLabels(view, task))),
                 view.assignment().groups().keySet().stream()
                         .collect(Collectors.toMap(group -> group, view::labelsMissingForGroup)));
@@ -260,7 +260,7 @@ public final class HaReporter {
     private Set<Role> roles(Predicate<TaskDefinition> selection) {
         return engine.tasks().all().stream()
                 .filter(selection)
-                .map(TaskDefinition::role)
+                .map(task -> task.placement().role())
                 .filter(role -> role != Role.ALL) // Needs no particular node, and runs on drained nodes too.
                 .collect(Collectors.toSet());
     }
@@ -337,19 +337,19 @@ public final class HaReporter {
         List<String> nodes = new ArrayList<>();
         Map<String, String> missingOn = new TreeMap<>();
         for (Node node : view.members()) {
-            node.findIncompatibility(task.name(), task.signature())
+            node.findIncompatibility(task.name(), task.signature().text())
                     .ifPresentOrElse(reason -> missingOn.put(node.id(), reason), () -> nodes.add(node.id()));
         }
         return new HaReport.TaskReport(
                 task.name(),
-                task.role(),
+                task.placement().role(),
                 task.isStored(),
                 promise(task),
                 nodes,
                 missingOn,
                 RoleRouter.exclusionReasons(view, task),
-                task.method().getDeclaringClass().getName() + "."
-                        + task.method().getName(),
+                task.signature().method().getDeclaringClass().getName() + "."
+                        + task.signature().method().getName(),
                 task.retry().maxAttempts(),
                 timeout(task),
                 ClusterStatistics.sum(byNode.values()),
@@ -358,14 +358,17 @@ public final class HaReporter {
 
     private HaReport.Promise promise(TaskDefinition task) {
         if (task.isStored() && commitsWithStore.test(task)) {
-            return task.async() ? HaReport.Promise.EXACTLY_ONCE_IF_COMPLETE : HaReport.Promise.EXACTLY_ONCE;
+            return task.signature().async() ? HaReport.Promise.EXACTLY_ONCE_IF_COMPLETE : HaReport.Promise.EXACTLY_ONCE;
         }
-        boolean repeats = task.retry().maxAttempts() > 1 || (task.isStored() && task.onNodeLoss() == NodeLoss.RERUN);
+        boolean repeats = task.retry().maxAttempts() > 1
+                || (task.isStored() && task.retry().onNodeLoss() == NodeLoss.RERUN);
         return repeats ? HaReport.Promise.AT_LEAST_ONCE : HaReport.Promise.AT_MOST_ONCE;
     }
 
     private static @Nullable Duration timeout(TaskDefinition task) {
-        Duration timeout = (task.isDurable() || task.scheduled() ? task.asRun() : task).timeout();
+        Duration timeout = task.isDurable() || task.schedule().isDeclared()
+                ? task.stored().timeout()
+                : task.direct().timeout();
         return timeout.equals(TaskDefinition.NO_LIMIT) ? null : timeout;
     }
 }

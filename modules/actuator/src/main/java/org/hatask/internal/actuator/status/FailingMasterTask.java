@@ -6,7 +6,6 @@ import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
-import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 
 /** The problem of a {@code MASTER} task, which belongs to the category {@code MASTER} or {@code GROUP}. */
@@ -17,7 +16,9 @@ public record FailingMasterTask(String node, String task, TaskCategory category,
         List<FailingMasterTask> found = new ArrayList<>();
         for (Node node : view.members()) {
             node.marks().masterTasks().forEach((task, problem) -> {
-                String group = registry.find(task).map(TaskDefinition::group).orElse("");
+                String group = registry.find(task)
+                        .map(definition -> definition.placement().group())
+                        .orElse("");
                 boolean hasGroup = !group.isEmpty();
                 if (hasGroup ? isMasterInGroup(view, node, group) : view.isMaster(node)) {
                     found.add(new FailingMasterTask(

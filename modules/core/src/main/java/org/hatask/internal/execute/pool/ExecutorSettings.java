@@ -42,7 +42,8 @@ public record ExecutorSettings(
      * on virtual threads and those that return a future are light too.
      */
     public boolean isLight(TaskDefinition task) {
-        return ownThreads(task) > 0 || (threads == null && (virtualThreads || task.async()));
+        return ownThreads(task) > 0
+                || (threads == null && (virtualThreads || task.signature().async()));
     }
 
     /** Returns how many remote attempts of one task may run or wait. */
@@ -66,8 +67,8 @@ public record ExecutorSettings(
 
     /** Returns the size of the pool that the direct calls of the task have to themselves, or 0 if they use the shared pools. */
     public int ownThreads(TaskDefinition task) {
-        int slots = task.runLimits().slots();
-        return slots == 0 && task.fansOut() && threads == null && !virtualThreads ? FAN_OUT_THREADS : slots;
+        int slots = task.flow().slots();
+        return slots == 0 && task.direct().fansOut() && threads == null && !virtualThreads ? FAN_OUT_THREADS : slots;
     }
 
     int localThreads() {

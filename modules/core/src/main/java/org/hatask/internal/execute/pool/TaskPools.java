@@ -92,7 +92,7 @@ public final class TaskPools {
             return new PoolKey(depth > MAX_SHALLOW_DEPTH ? PoolKind.REMOTE : source, depth, null);
         }
         // Declared slots are a promise, which holds even if nested calls then wait for each other.
-        return new PoolKey(PoolKind.REMOTE, task.runLimits().slots() > 0 ? 0 : depth, task);
+        return new PoolKey(PoolKind.REMOTE, task.flow().slots() > 0 ? 0 : depth, task);
     }
 
     private synchronized FairPool create(PoolKey key) {

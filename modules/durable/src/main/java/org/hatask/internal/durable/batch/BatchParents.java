@@ -49,7 +49,7 @@ public final class BatchParents implements Children.Factory {
     public Children open(TaskDefinition task, TaskContext attempt, @Nullable Journal journal) {
         if (!(journal instanceof AttemptJournal stored)) {
             Batch.Parent parent = new Batch.Parent(task.name(), attempt.attempt(), incarnation(), null, null, null);
-            return start(attempt.taskId(), parent, task.then(), null, attempt::isCancelled);
+            return start(attempt.taskId(), parent, task.stored().then(), null, attempt::isCancelled);
         }
         TaskRecord record = stored.record();
         String scheduleId = record.schedule() == null ? null : record.schedule().scheduleId();
@@ -60,7 +60,7 @@ public final class BatchParents implements Children.Factory {
                 record.batch(),
                 scheduleId,
                 attempt.scheduledTime().orElse(null));
-        BatchStaging staging = start(record.id(), parent, task.then(), stored, attempt::isCancelled);
+        BatchStaging staging = start(record.id(), parent, task.stored().then(), stored, attempt::isCancelled);
         stored.stageWith(staging);
         return staging;
     }

@@ -129,7 +129,7 @@ public final class Batches implements TaskFeature {
             return Optional.empty();
         }
         return Optional.of(
-                task.parameterTypes().isEmpty()
+                task.signature().parameterTypes().isEmpty()
                         ? new Object[0]
                         : new Object[] {new StoredBatchResult(task, record.arguments(), tasks, registry, codec)});
     }
@@ -231,7 +231,7 @@ public final class Batches implements TaskFeature {
 
     /** Returns whether the task starts a batch in this node's version of the application. */
     public boolean startsBatch(String task) {
-        return registry.find(task).map(TaskDefinition::then).isPresent();
+        return registry.find(task).map(found -> found.stored().then()).isPresent();
     }
 
     /** Returns the stored batches of these tasks, by the id of the task. */

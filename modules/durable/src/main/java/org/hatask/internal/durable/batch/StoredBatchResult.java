@@ -64,8 +64,8 @@ public final class StoredBatchResult implements BatchResult {
     /** Returns whether a task can be a {@code then} task. */
     public static boolean canReceive(TaskDefinition task) {
         return task.isDurable()
-                && (task.parameterTypes().isEmpty()
-                        || (task.parameterTypes().equals(List.of(BatchResult.class))
+                && (task.signature().parameterTypes().isEmpty()
+                        || (task.signature().parameterTypes().equals(List.of(BatchResult.class))
                                 && !task.flow().isKeyed()));
     }
 
@@ -141,7 +141,8 @@ public final class StoredBatchResult implements BatchResult {
         byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
         try {
             TaskDefinition declared = registry.find(task.task())
-                    .filter(found -> found.resultType() != void.class && found.resultType() != Void.class)
+                    .filter(found -> found.signature().resultType() != void.class
+                            && found.signature().resultType() != Void.class)
                     .orElseThrow(() -> new TaskResultException(
                             "Cannot deserialize the result of " + task + ", because this node has no task '"
                                     + task.task()

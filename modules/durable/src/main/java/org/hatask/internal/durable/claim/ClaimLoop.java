@@ -232,8 +232,9 @@ public final class ClaimLoop implements AttemptRunner.Listener {
     /** Notifies the submitting node if the task has finished. Does not block. */
     private void signalIfFinished(TaskRecord task) {
         if (ResultPoller.hasFinished(task)) {
-            boolean awaited =
-                    registry.find(task.task()).filter(TaskDefinition::async).isPresent();
+            boolean awaited = registry.find(task.task())
+                    .filter(found -> found.signature().async())
+                    .isPresent();
             if (awaited || !claimedTasks.hasStream()) {
                 signals.signalFinished(task.id(), task.submittedBy(), awaited);
             }

@@ -194,7 +194,7 @@ final class TaskPoller {
         claimedTasks.capacity(names).forEach((name, freeSlots) -> {
             TaskDefinition task = registry.find(name).orElseThrow();
             // With NodeLoss.FAIL, a waiting task would fail with this node although its method was never called.
-            boolean mayWait = registry.concurrency(name) == null && task.onNodeLoss() != NodeLoss.FAIL;
+            boolean mayWait = registry.concurrency(name) == null && task.retry().onNodeLoss() != NodeLoss.FAIL;
             demands.add(new Demand(
                     name,
                     freeSlots,
@@ -264,7 +264,7 @@ final class TaskPoller {
                 Objects.requireNonNull(lease.worker(), "The node is not registered in the task store"),
                 view.self().id());
         Map<String, ClaimRequest.Claimable> executable =
-                claimable(task -> (task.isStored() || task.scheduled()) && mayStart(view, task));
+                claimable(task -> (task.isStored() || task.schedule().isDeclared()) && mayStart(view, task));
         return new ClaimRequest(holder, executable, Set.of(), 1, false, limits.forClaim(), null, Integer.MAX_VALUE);
     }
 
@@ -301,7 +301,7 @@ final class TaskPoller {
                         new ClaimRequest.Claimable(
                                 runner.epoch(task),
                                 others,
-                                task.onNodeLoss(),
+                                task.retry().onNodeLoss(),
                                 task.flow().isKeyed()));
             }
         }
@@ -313,7 +313,8 @@ final class TaskPoller {
     }
 
     private boolean mayStart(ClusterView view, TaskDefinition task) {
-        return RoleRule.allowsClaim(dependencies.mastership(), view, task.role(), EligibleNodes.partition(task))
+        return RoleRule.allowsClaim(
+                        dependencies.mastership(), view, task.placement().role(), EligibleNodes.partition(task))
                 && runner.admits(task);
     }
 }

@@ -138,14 +138,16 @@ record CoordinatedSchedule(
 
     /** Adds the declaration of a node without a task store, and applies its timings if that declaration is the newest. */
     CoordinatedSchedule declare(TaskDefinition definition, Node self, Predicate<String> isLive, Instant now) {
-        Declarations.Declaration own =
-                Declarations.Declaration.of(self, definition.timings().toString());
+        Declarations.Declaration own = Declarations.Declaration.of(
+                self, definition.schedule().timings().toString());
         Declarations live = declarations.withDeclaration(own, now).retainNodes(isLive, now);
         // After nodes with a task store, the schedule is not new, and its last run may have been just now.
-        Duration initialDelay = storedBy.isEmpty() ? definition.initialDelay() : null;
-        Timetable times = timetable != null ? timetable : Timetable.create(definition.timings(), now, initialDelay);
+        Duration initialDelay = storedBy.isEmpty() ? definition.schedule().initialDelay() : null;
+        Timetable times = timetable != null
+                ? timetable
+                : Timetable.create(definition.schedule().timings(), now, initialDelay);
         if (live.isNewest(own)) {
-            times = times.withTimings(definition.timings(), now, run != null);
+            times = times.withTimings(definition.schedule().timings(), now, run != null);
         }
         return new CoordinatedSchedule(task, List.of(), times, live, run, busyUntil, failure);
     }
@@ -206,7 +208,8 @@ record CoordinatedSchedule(
         } else if (outcome instanceof Outcome.Failed failed && failed.isLostCall()) {
             return afterInterruption(definition, 1, "The node that executed a nested task call was lost.", now);
         } else if (outcome instanceof Outcome.Failed failed && !failed.isInterruptedCall()) {
-            int allowed = policy.allowedFailures(failed, declared, definition.onNodeLoss() == NodeLoss.RERUN);
+            int allowed =
+                    policy.allowedFailures(failed, declared, definition.retry().onNodeLoss() == NodeLoss.RERUN);
             return withRun(open.beforeFailure(others))
                     .afterFailure(definition, policy, allowed, FailureText.of(failed.error()), now);
         } else if (outcome instanceof Outcome.Unknown unknown && unknown.cause() != Outcome.Unknown.Cause.INTERRUPTED) {
@@ -247,7 +250,7 @@ record CoordinatedSchedule(
     CoordinatedSchedule afterInterruption(TaskDefinition definition, int deaths, String reason, Instant now) {
         OpenRun open = Objects.requireNonNull(run);
         int nodeDeaths = open.nodeDeaths() + (open.ownerStops() ? 0 : deaths);
-        return definition.onNodeLoss() == NodeLoss.RERUN && nodeDeaths < DEATHS_TO_FAIL
+        return definition.retry().onNodeLoss() == NodeLoss.RERUN && nodeDeaths < DEATHS_TO_FAIL
                 ? withRun(open.waiting(definition.retry().maxAttempts(), open.failures(), nodeDeaths, now))
                 : finish(definition, reason, now);
     }
@@ -255,7 +258,10 @@ record CoordinatedSchedule(
     /** Advances to the next scheduled time. Without an error, an earlier failure is resolved. */
     CoordinatedSchedule finish(TaskDefinition definition, @Nullable String error, Instant now) {
         Timetable advanced = Objects.requireNonNull(timetable)
-                .afterRun(definition.misfire(), Objects.requireNonNull(run).startedAt(), now);
+                .afterRun(
+                        definition.schedule().misfire(),
+                        Objects.requireNonNull(run).startedAt(),
+                        now);
         RunFailure failed = error == null ? null : new RunFailure(now, error);
         return new CoordinatedSchedule(task, storedBy, advanced, declarations, null, now, failed);
     }

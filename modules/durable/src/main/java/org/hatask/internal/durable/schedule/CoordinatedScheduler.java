@@ -203,7 +203,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                 && missedRuns.check(
                         Schedule.Identity.declared(task.name()),
                         timetable,
-                        task.misfire(),
+                        task.schedule().misfire(),
                         schedule.busyUntil(),
                         now)) {
             return schedule.finish(task, null, now).withFailure(schedule.failure());
@@ -220,14 +220,13 @@ public final class CoordinatedScheduler implements AutoCloseable {
     }
 
     private OwnAttempt submit(TaskDefinition task, Instant planned, int number) {
-        long deadline = System.nanoTime() + task.runLimits().timeout().toNanos();
-        Attempt attempt = new Attempt(
-                task.asRun(),
+        Attempt attempt = Attempt.ofRun(
+                task,
                 task.name() + "@" + planned,
                 number,
                 partition(task),
                 epoch(task),
-                deadline,
+                System.nanoTime(),
                 self().id(),
                 "",
                 Trace.NONE);
@@ -271,7 +270,10 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private boolean mayStart(TaskDefinition task) {
         return RoleRule.allowsClaim(
-                        dependencies.mastership(), dependencies.cluster().view(), task.role(), partition(task))
+                        dependencies.mastership(),
+                        dependencies.cluster().view(),
+                        task.placement().role(),
+                        partition(task))
                 && !stopping
                 && self().state() != NodeState.DRAINING
                 && !attempts.containsKey(task)
@@ -347,11 +349,13 @@ public final class CoordinatedScheduler implements AutoCloseable {
     }
 
     private Partition partition(TaskDefinition task) {
-        return dependencies.cluster().view().partition(task.group(), null);
+        return dependencies.cluster().view().partition(task.placement().group(), null);
     }
 
     private long epoch(TaskDefinition task) {
-        return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(partition(task)) : 0;
+        return task.placement().role() == Role.MASTER
+                ? dependencies.mastership().heldEpoch(partition(task))
+                : 0;
     }
 
     private Node self() {

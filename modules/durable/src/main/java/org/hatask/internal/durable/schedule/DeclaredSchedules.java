@@ -166,7 +166,12 @@ final class DeclaredSchedules {
         }
         takenOver.add(task.name());
         if (schedule == null) {
-            create(task, Timetable.create(task.timings(), tasks.now(), task.initialDelay()));
+            create(
+                    task,
+                    Timetable.create(
+                            task.schedule().timings(),
+                            tasks.now(),
+                            task.schedule().initialDelay()));
             return;
         }
         Schedule declared = declare(task, schedule);
@@ -193,7 +198,10 @@ final class DeclaredSchedules {
 
     private void create(TaskDefinition task, Timetable timetable) {
         Schedule.Identity identity = Schedule.Identity.declared(task.name());
-        store.insert(declare(task, Schedule.create(identity, tasks.now(), timetable, task.misfire(), template(task))));
+        store.insert(declare(
+                task,
+                Schedule.create(
+                        identity, tasks.now(), timetable, task.schedule().misfire(), template(task))));
         // Another pass would not help if the identity belongs to an unreadable row.
         writes += store.find(identity).isPresent() ? 1 : 0;
     }
@@ -207,15 +215,15 @@ final class DeclaredSchedules {
     private Schedule declare(TaskDefinition task, Schedule schedule) {
         Instant now = tasks.now();
         RunTemplate template = template(task);
-        Declarations.Declaration own =
-                Declarations.Declaration.of(node.self(), task.timings() + " " + task.misfire() + " " + template);
+        Declarations.Declaration own = Declarations.Declaration.of(
+                node.self(), task.schedule().timings() + " " + task.schedule().misfire() + " " + template);
         Schedule joined = schedule.edit(draft -> {
             draft.declarations = draft.declarations.withDeclaration(own, now).retainNodes(liveNodes::contains, now);
             draft.timetable = hasExpired(schedule) ? draft.timetable.restartAt(now) : draft.timetable;
             draft.endedAt = null;
         });
         return joined.declarations().isNewest(own)
-                ? joined.withSettings(task.timings(), task.misfire(), template, now)
+                ? joined.withSettings(task.schedule().timings(), task.schedule().misfire(), template, now)
                 : joined;
     }
 
@@ -226,7 +234,8 @@ final class DeclaredSchedules {
         }
         if (!isDeclaredHere(before)
                 && !timetable.zone().equals(ZoneId.systemDefault())
-                && task.timings().stream().anyMatch(timing -> timing.cron() != null && timing.zone() == null)) {
+                && task.schedule().timings().stream()
+                        .anyMatch(timing -> timing.cron() != null && timing.zone() == null)) {
             log.warn(
                     "Task {} is scheduled without a time zone. The cluster keeps using {}, although the default zone of "
                             + "this node is {}. Set @Scheduled(zone = \"…\")",

@@ -16,7 +16,6 @@ import java.util.stream.Stream;
 import org.hatask.SchemaException;
 import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
-import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.Chunks;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskChange;
@@ -367,7 +366,10 @@ final class Scheduler {
 
     private boolean checkMissed(Schedule schedule, TaskRecord run, Instant now) {
         boolean waitedForBatch = run.dueAt().isAfter(run.submittedAt())
-                && node.registry().find(run.task()).map(TaskDefinition::then).isPresent();
+                && node.registry()
+                        .find(run.task())
+                        .map(found -> found.stored().then())
+                        .isPresent();
         Instant busyUntil = waitedForBatch ? run.dueAt() : schedule.history().busyUntil();
         return schedule.isLate(run, StoredTimes.later(schedule.timetable().next(), busyUntil), now)
                 && missedRuns.check(schedule.identity(), schedule.timetable(), schedule.misfire(), busyUntil, now);

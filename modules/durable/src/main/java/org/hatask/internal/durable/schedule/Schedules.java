@@ -113,7 +113,8 @@ public final class Schedules {
         RunTemplate template = RunTemplate.of(node.registry(), task, call.arguments(), call.taskKey());
         tasks.requireStorable(template.toTask("", identity, now, now, ""));
         Timetable times = Timetable.create(List.of(timing), now, null);
-        return Schedule.create(identity, now, times, task.misfire(), template).withFirstTime(now);
+        return Schedule.create(identity, now, times, task.schedule().misfire(), template)
+                .withFirstTime(now);
     }
 
     /** Applies the wanted settings. A removed schedule starts anew, but waits for its last run and repeats no time. */

@@ -76,7 +76,7 @@ public record Timetable(
     /** Fails the startup if the timings of a {@code @Scheduled} task cannot be stored. */
     public static void checkDeclared(TaskDefinition task) {
         try {
-            validate(task.timings());
+            validate(task.schedule().timings());
         } catch (IllegalArgumentException e) {
             throw new InvalidTaskException("Task '" + task + "' cannot be scheduled.", String.valueOf(e.getMessage()));
         }

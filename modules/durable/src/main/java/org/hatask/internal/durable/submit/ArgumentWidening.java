@@ -29,9 +29,11 @@ public final class ArgumentWidening {
     public static @Nullable Object[] widen(TaskDefinition task, @Nullable Object[] arguments) {
         @Nullable Object[] widened = arguments.clone();
         for (int i = 0; i < widened.length; i++) {
-            Object argument = KotlinFunctions.unbox(widened[i], task.method().getParameterTypes()[i]);
-            widened[i] =
-                    argument == null ? null : widen(boxed(task.parameterTypes().get(i)), argument);
+            Object argument =
+                    KotlinFunctions.unbox(widened[i], task.signature().method().getParameterTypes()[i]);
+            widened[i] = argument == null
+                    ? null
+                    : widen(boxed(task.signature().parameterTypes().get(i)), argument);
         }
         return widened;
     }
@@ -51,7 +53,7 @@ public final class ArgumentWidening {
     /** Describes the first argument that does not match its parameter type. The text never contains the value, which may be secret. */
     public static Optional<String> describeMismatch(TaskDefinition task, @Nullable Object[] arguments) {
         for (int i = 0; i < arguments.length; i++) {
-            Type expected = task.parameterTypes().get(i);
+            Type expected = task.signature().parameterTypes().get(i);
             Object argument = arguments[i];
             boolean fits = argument == null
                     ? !(expected instanceof Class<?> type && type.isPrimitive())

@@ -42,7 +42,7 @@ public record OnFailure(@Nullable Handler handler, boolean skipsDefault) {
     /** Returns the handler that this node declares for a task. */
     static Optional<Handler> declared(TaskRegistry registry, TaskDefinition task) {
         Optional<TaskDefinition> defaultHandler = registry.defaultFailureHandler();
-        return Optional.ofNullable(task.onFailure())
+        return Optional.ofNullable(task.stored().onFailure())
                 .flatMap(registry::find)
                 .or(() -> defaultHandler)
                 .map(handler -> new Handler(

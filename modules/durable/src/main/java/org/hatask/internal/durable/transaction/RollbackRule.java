@@ -39,7 +39,7 @@ final class RollbackRule {
             afterException(call, stopped);
             throw stopped;
         }
-        if (!(call.attempt().task().async() && returned instanceof Future<?> future)) {
+        if (!(call.attempt().task().signature().async() && returned instanceof Future<?> future)) {
             return new Outcome.Succeeded(returned);
         }
         if (!future.isDone() || future.isCancelled()) {

@@ -58,7 +58,8 @@ public final class TransactionWarning implements CallerCheck {
     }
 
     private void reportTransaction(TaskDefinition task) {
-        if (checkedTasks.add(task.name()) && !suspendsTransaction(task.method())) {
+        if (checkedTasks.add(task.name())
+                && !suspendsTransaction(task.signature().method())) {
             log.warn(
                     "Task {} is called inside a writing transaction, but does not join that transaction. The task does"
                             + " not see uncommitted data, waits for rows that the caller has locked, and is not rolled back with"

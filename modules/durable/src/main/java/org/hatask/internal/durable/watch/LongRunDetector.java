@@ -82,7 +82,7 @@ public final class LongRunDetector {
                 if (run.startedAt().plus(expected).isBefore(now)) {
                     runs.add(new LongRun(
                             run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
-                    if (task.runLimits().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+                    if (task.stored().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
                         withoutSlowAfter.add(run.id());
                     }
                 }
@@ -119,9 +119,8 @@ public final class LongRunDetector {
 
     /** Returns the duration after which a run counts as long, given the records and the durations of earlier runs. */
     public static Duration threshold(TaskDefinition task, List<TaskRecord> history, List<Duration> earlier) {
-        TaskDefinition.RunLimits limits = task.runLimits();
-        if (!limits.slowAfter().equals(TaskDefinition.NO_LIMIT)) {
-            return limits.slowAfter();
+        if (!task.stored().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
+            return task.stored().slowAfter();
         }
         List<Duration> durations = new ArrayList<>(earlier);
         for (TaskRecord record : history) {
@@ -137,7 +136,7 @@ public final class LongRunDetector {
             }
         }
         if (durations.isEmpty()) {
-            return task.timeout(); // The task's own timeout, or else ha.dispatch.timeout.
+            return task.direct().timeout(); // The task's own timeout, or else ha.dispatch.timeout.
         }
         return Collections.max(List.of(MIN_THRESHOLD, Collections.max(durations).multipliedBy(SLOW_FACTOR)));
     }

@@ -45,7 +45,7 @@ final class WaitReasons {
     private boolean isOverdue(TaskRecord attempt, Instant now) {
         return registry.find(attempt.task())
                 .filter(task ->
-                        attempt.startedAt().plus(task.runLimits().timeout()).isBefore(now))
+                        attempt.startedAt().plus(task.stored().timeout()).isBefore(now))
                 .isPresent();
     }
 

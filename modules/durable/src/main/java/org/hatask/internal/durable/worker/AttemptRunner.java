@@ -151,7 +151,9 @@ public final class AttemptRunner {
 
     /** Returns the epoch for a new attempt. The epoch is 0 unless the task has the role MASTER and this node is the master. */
     public long epoch(TaskDefinition task) {
-        return task.role() == Role.MASTER ? dependencies.mastership().heldEpoch(EligibleNodes.partition(task)) : 0;
+        return task.placement().role() == Role.MASTER
+                ? dependencies.mastership().heldEpoch(EligibleNodes.partition(task))
+                : 0;
     }
 
     public void start(ClaimedTask claimed) {
@@ -159,8 +161,8 @@ public final class AttemptRunner {
         TaskDefinition task = claimed.task();
         long epoch = epoch(task);
         // A MASTER task needs the mastership under which it was claimed.
-        boolean hasRole =
-                task.role() != Role.MASTER || (epoch != 0 && claimed.record().epoch() == epoch);
+        boolean hasRole = task.placement().role() != Role.MASTER
+                || (epoch != 0 && claimed.record().epoch() == epoch);
         if (!lease.isHeldBy(claimed.worker())) {
             finish(claimed, this::releaseNow);
         } else if (!hasRole
@@ -189,17 +191,15 @@ public final class AttemptRunner {
             finish(claimed, replacement);
             return;
         }
-        TaskDefinition task = claimed.task().asRun();
-        long timeout = task.timeout().toNanos();
+        TaskDefinition task = claimed.task();
         StoredContext context = StoredContext.parse(record.context());
-        long deadline = nanoTime.getAsLong() + timeout;
-        Attempt attempt = new Attempt(
+        Attempt attempt = Attempt.ofRun(
                 task,
                 record.id(),
                 record.attempt(),
                 EligibleNodes.partition(task),
                 epoch,
-                deadline,
+                nanoTime.getAsLong(),
                 record.submittedBy(),
                 context.values(),
                 context.trace());
@@ -223,11 +223,11 @@ public final class AttemptRunner {
         CompletableFuture<Outcome> awaited = outcome.copy();
         // An exclusive task and a task that holds a limit are awaited until they end.
         // Otherwise the next task could overlap a method that ignores its interrupt.
-        if (!record.isExclusive() && !claimed.holdsLimit() && !task.timeout().equals(TaskDefinition.NO_LIMIT)) {
+        if (!record.isExclusive() && !claimed.holdsLimit() && !attempt.timeout().equals(TaskDefinition.NO_LIMIT)) {
             Timeouts.completeAfter(
                     awaited,
-                    new Outcome.Unknown("the task did not finish within its timeout of " + task.timeoutText(), true),
-                    timeout + TIMEOUT_GRACE.toNanos());
+                    new Outcome.Unknown("the task did not finish within its timeout of " + attempt.timeoutText(), true),
+                    attempt.timeout().plus(TIMEOUT_GRACE).toNanos());
         }
         whenComplete(awaited, (result, error) -> {
             if (!outcome.isDone()) {

@@ -177,7 +177,7 @@ public final class ClaimedTask implements Claim {
 
     /** Returns whether the task must stop as soon as the lease may have expired, even if the cause is an outage of the store. */
     public boolean needsLease() {
-        return task.role() == Role.MASTER || record.flow().ordered() || holdsLimit();
+        return task.placement().role() == Role.MASTER || record.flow().ordered() || holdsLimit();
     }
 
     @Override

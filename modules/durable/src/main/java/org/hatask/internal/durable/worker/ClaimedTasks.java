@@ -210,7 +210,7 @@ public final class ClaimedTasks {
         finishing.add(claimed);
         if (hadSlot) {
             slotsOf(claimed.task().name()).release(claimed.task().name());
-            if (claimed.task().onNodeLoss() != NodeLoss.FAIL) {
+            if (claimed.task().retry().onNodeLoss() != NodeLoss.FAIL) {
                 lastFinished.add(claimed);
             }
             if (lastFinished.size() > MAX_PREFETCH) {
@@ -387,7 +387,7 @@ public final class ClaimedTasks {
 
     private int slotsUnder(NodeConcurrency limit) {
         return (int) withSlot()
-                .filter(claimed -> limit.equals(claimed.task().runLimits().concurrency()))
+                .filter(claimed -> limit.equals(claimed.task().stored().concurrency()))
                 .count();
     }
 

@@ -76,10 +76,11 @@ public record DurableDependencies(
     public Stream<Node> alternatives(TaskDefinition task) {
         ClusterView view = cluster.view();
         return EligibleNodes.others(view, task)
-                .filter(node -> task.role() != Role.MASTER
+                .filter(node -> task.placement().role() != Role.MASTER
                         && node.hasTaskStore() == view.self().hasTaskStore())
-                .filter(node ->
-                        node.findIncompatibility(task.name(), task.signature()).isEmpty());
+                .filter(node -> node.findIncompatibility(
+                                task.name(), task.signature().text())
+                        .isEmpty());
     }
 
     /** Returns the {@linkplain #alternatives alternatives} for which a retry may wait. */

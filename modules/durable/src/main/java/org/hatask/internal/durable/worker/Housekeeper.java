@@ -92,7 +92,7 @@ public final class Housekeeper {
     private void storeRetentions() {
         Map<String, Duration> stored = store.retentions();
         for (TaskDefinition task : tasks) {
-            Duration declared = task.runLimits().retention();
+            Duration declared = task.stored().retention();
             if (task.isStored() && replaces(declared, stored.get(task.name()))) {
                 store.setRetention(task.name(), declared);
             }

@@ -147,7 +147,8 @@ final class OutcomeRules {
         String unreadable = findUnreadableValue(claimed.record(), outcome);
         if (unreadable != null) {
             // Staged children belong to the number of an attempt, so that number must not be used again.
-            boolean mayHaveChildren = outcome instanceof Outcome.Failed && task.then() != null;
+            boolean mayHaveChildren =
+                    outcome instanceof Outcome.Failed && task.stored().then() != null;
             return record -> Transitions.setAside(
                     mayHaveChildren
                             ? Transitions.markInterrupted(record, clock.instant(), unreadable)

@@ -61,8 +61,8 @@ class CoordinatedScheduleTest {
         TaskDefinition task = Tasks.of(Reports.class, "refresh");
         Outcome readOnly = Outcome.Failed.of(new SQLException("", "HY000", 1290));
         Instant start = Instant.parse("2026-01-01T00:00:00Z");
-        CoordinatedSchedule schedule =
-                CoordinatedSchedule.create(task, List.of(), Timetable.create(task.timings(), start, null));
+        CoordinatedSchedule schedule = CoordinatedSchedule.create(
+                task, List.of(), Timetable.create(task.schedule().timings(), start, null));
 
         Instant now = start;
         while (schedule.failure() == null) {

@@ -28,19 +28,21 @@ public record TransactionalTasks(ListableBeanFactory beans, TaskStore store) {
             TransactionDefinition.PROPAGATION_NESTED);
 
     public boolean includes(TaskDefinition task) {
-        return !task.isReactive()
-                && !task.isSuspending()
+        return !task.signature().isReactive()
+                && !task.signature().isSuspending()
                 && beans.getBeanProvider(TransactionInterceptor.class).stream()
                         .anyMatch(advice -> joinsStore(advice, task));
     }
 
     private boolean joinsStore(TransactionInterceptor advice, TaskDefinition task) {
-        Class<?> beanType = beans.getType(task.beanName());
+        Class<?> beanType = beans.getType(task.signature().beanName());
         Class<?> type = beanType == null || Proxy.isProxyClass(beanType)
-                ? task.method().getDeclaringClass()
+                ? task.signature().method().getDeclaringClass()
                 : ClassUtils.getUserClass(beanType);
         TransactionAttributeSource source = advice.getTransactionAttributeSource();
-        TransactionAttribute declared = source == null ? null : source.getTransactionAttribute(task.method(), type);
+        TransactionAttribute declared = source == null
+                ? null
+                : source.getTransactionAttribute(task.signature().method(), type);
         return declared != null
                 && !declared.isReadOnly()
                 && STARTS_TRANSACTION.contains(declared.getPropagationBehavior())

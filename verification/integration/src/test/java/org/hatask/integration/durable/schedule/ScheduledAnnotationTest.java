@@ -367,7 +367,7 @@ class ScheduledAnnotationTest {
                         assertThat(context).getFailure().hasMessageContaining("run");
                     } else {
                         TaskDefinition job = job(context);
-                        assertThat(job.timings())
+                        assertThat(job.schedule().timings())
                                 .map(timing -> describe(timing, job))
                                 .containsExactlyInAnyOrderElementsOf(ofSpring.get());
                         assertThat(context.getBean(ScheduledTaskHolder.class).getScheduledTasks())
@@ -473,7 +473,9 @@ class ScheduledAnnotationTest {
                 .withBean("planner", Planner.class)
                 .withBean("planned", Planned.class)
                 .run(context -> {
-                    assertThat(job(context).timings()).extracting(Timing::cron).containsExactly(NIGHT);
+                    assertThat(job(context).schedule().timings())
+                            .extracting(Timing::cron)
+                            .containsExactly(NIGHT);
                     assertThat(context.getBean(Planner.class).calls).hasValue(1);
                 });
     }
@@ -516,6 +518,6 @@ class ScheduledAnnotationTest {
                             .toInstant();
         }
         return (timing.rate() != null ? "rate " + timing.rate() : "delay " + timing.delay()) + " after "
-                + job.initialDelay();
+                + job.schedule().initialDelay();
     }
 }

@@ -166,12 +166,12 @@ class EnvironmentVariablesTest {
 
             TaskDefinition fulfil = tasks.find("orders.fulfil").orElseThrow();
             assertThat(fulfil.retry().maxAttempts()).isEqualTo(9);
-            assertThat(fulfil.timeout()).isEqualTo(Duration.ofSeconds(5));
-            assertThat(fulfil.slowAfter()).isEqualTo(Duration.ofSeconds(2));
+            assertThat(fulfil.direct().timeout()).isEqualTo(Duration.ofSeconds(5));
+            assertThat(fulfil.direct().slowAfter()).isEqualTo(Duration.ofSeconds(2));
             TaskDefinition closeBooks = tasks.find("close-books").orElseThrow();
-            assertThat(closeBooks.requires()).containsExactly("books");
-            assertThat(closeBooks.timeout()).isEqualTo(Duration.ofSeconds(6));
-            assertThat(tasks.find("step.2").orElseThrow().timeout()).isEqualTo(Duration.ofSeconds(7));
+            assertThat(closeBooks.placement().requires()).containsExactly("books");
+            assertThat(closeBooks.direct().timeout()).isEqualTo(Duration.ofSeconds(6));
+            assertThat(tasks.find("step.2").orElseThrow().direct().timeout()).isEqualTo(Duration.ofSeconds(7));
             assertThat(output).doesNotContain("no effect");
         }
     }

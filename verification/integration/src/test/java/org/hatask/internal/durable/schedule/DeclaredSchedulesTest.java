@@ -179,7 +179,8 @@ class DeclaredSchedulesTest {
     private void assertTimesOf(String method) {
         settle();
         for (TestScheduler node : living) {
-            assertThat(schedule(node).timings()).isEqualTo(task(method).timings());
+            assertThat(schedule(node).timings())
+                    .isEqualTo(task(method).schedule().timings());
         }
     }
 
@@ -298,7 +299,7 @@ class DeclaredSchedulesTest {
     @Test
     void aScheduleEndsWithItsLastNodeAndReturnsWithItsOverride() {
         TestScheduler declaring = start("1", "two");
-        Timing override = task("three").timings().get(0);
+        Timing override = task("three").schedule().timings().get(0);
         declaring.schedules.override("a", "", override);
         TestScheduler without = start("2");
         pass(3);

@@ -40,7 +40,7 @@ class DurableDependenciesTest {
         DurableDependencies dependencies = new DurableDependencies(
                 cluster, null, null, null, verdict, null, null, null, null, null, null, null, false, "");
         for (int i = 0; i < 10; i++) {
-            verdict.recordRun(task, Outcome.Failed.of(new IOException("disk full")), 0);
+            verdict.recordRun(Tasks.call(task, "t1"), Outcome.Failed.of(new IOException("disk full")), 0);
         }
         now += Duration.ofSeconds(5).toNanos();
 

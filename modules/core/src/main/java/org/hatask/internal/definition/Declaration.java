@@ -1,0 +1,133 @@
+package org.hatask.internal.definition;
+
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
+import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+import org.springframework.scheduling.annotation.Async;
+import org.springframework.scheduling.annotation.Scheduled;
+
+/**
+ * The inputs from which the settings of one task are read.
+ *
+ * @param name the name of the task in the cluster
+ * @param override the properties of this task below {@code ha.tasks}
+ * @param placeholders resolves <code>${…}</code>
+ */
+record Declaration(
+        String name,
+        String beanName,
+        Class<?> beanClass,
+        Method method,
+        HaTask annotation,
+        TaskOverride override,
+        UnaryOperator<String> placeholders) {
+
+    /** The longest duration that fits into a {@code long} of nanoseconds, which is the engine's unit. */
+    private static final Duration MAX_DURATION = Duration.ofNanos(Long.MAX_VALUE);
+
+    boolean isDurable() {
+        return annotation.delivery() == Delivery.DURABLE;
+    }
+
+    /** Returns true also if only an overridden method has {@code @Scheduled}. The schedule is then off, but an inherited limit stays valid. */
+    boolean scheduled() {
+        return !AnnotatedElementUtils.findMergedRepeatableAnnotations(method, Scheduled.class)
+                .isEmpty();
+    }
+
+    boolean isDurableOrScheduled() {
+        return isDurable() || scheduled();
+    }
+
+    boolean hasAsync() {
+        return AnnotatedElementUtils.hasAnnotation(method, Async.class)
+                || AnnotatedElementUtils.hasAnnotation(beanClass, Async.class);
+    }
+
+    int keyParameter() {
+        return BalanceSettings.keyParameter(where(), method);
+    }
+
+    String resolve(String text) {
+        return placeholders.apply(text);
+    }
+
+    /** Returns the timeout that the task itself declares, or null. */
+    @Nullable
+    Duration timeout() {
+        return resolveDuration("timeout", override.timeout(), annotation.timeout());
+    }
+
+    /** Returns the {@code slowAfter} that the task itself declares, or null. */
+    @Nullable
+    Duration slowAfter() {
+        return resolveDuration("slow-after", override.slowAfter(), annotation.slowAfter());
+    }
+
+    /** Returns the duration that the task declares, or null if it declares none. */
+    @Nullable
+    Duration resolveDuration(String attribute, @Nullable Duration configured, String annotated) {
+        Duration time = configured;
+        if (time == null) {
+            String declared = resolve(annotated);
+            if (declared.isBlank()) {
+                return null;
+            }
+            check(attribute, declared, !Durations.lacksUnit(declared), Durations.WITH_UNIT);
+            time = parseDuration(attribute, declared);
+        }
+        check(
+                attribute,
+                time,
+                !time.isNegative() && !time.isZero() && time.compareTo(MAX_DURATION) <= 0,
+                "more than zero and less than 290 years");
+        return Durations.min(time, TaskDefinition.NO_LIMIT);
+    }
+
+    Duration parseDuration(String attribute, String text) {
+        try {
+            return DurationFormatterUtils.detectAndParse(text);
+        } catch (IllegalArgumentException e) {
+            throw invalid(
+                    "has " + attribute + " = '" + text + "', which is not a duration.",
+                    "Use a value such as 500ms, 30s or 10m.");
+        }
+    }
+
+    void check(String attribute, Object value, boolean valid, String expected) {
+        if (!valid) {
+            throw invalid(
+                    "has " + attribute + " = "
+                            + (value instanceof Duration duration ? Durations.format(duration) : value) + ".",
+                    "The value must be " + expected + ". Set it in the annotation or with ha.tasks.\"[" + name + "]\"."
+                            + attribute + ".");
+        }
+    }
+
+    void refuseForAllNodes(boolean conflicts, String problem, String remedy) {
+        if (conflicts) {
+            throw invalid("has the role ALL but " + problem + ".", remedy + ", or choose another role.");
+        }
+    }
+
+    InvalidTaskException invalid(String problem, String remedy) {
+        return new InvalidTaskException(where() + " " + problem, remedy);
+    }
+
+    /** Names the method and its bean in error messages. */
+    String where() {
+        return "Method " + method.getDeclaringClass().getSimpleName() + "." + KotlinFunctions.name(method)
+                + Arrays.stream(method.getParameterTypes())
+                        .map(Class::getSimpleName)
+                        .collect(Collectors.joining(", ", "(", ")"))
+                + " of bean '" + beanName + "'";
+    }
+}
