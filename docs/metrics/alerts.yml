@@ -54,7 +54,7 @@ groups:
   - name: ha-task-nodes
     rules:
       - alert: HaNodeSick
-        expr: sum by (job, peer) (ha_breaker_state{state=~"sick|suspect|unreachable"}) > 0
+        expr: sum by (job, peer) (ha_breaker_state{state=~"sick|unreachable"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:

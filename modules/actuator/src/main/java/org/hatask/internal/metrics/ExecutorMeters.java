@@ -10,7 +10,7 @@ import org.hatask.internal.node.Engine;
 
 /**
  * Meters for this node's running, queued and stuck attempts, and for its retry budget. An attempt is one try to execute
- * a call. {@link StuckTaskWatchdog} defines overdue and stuck, the package of {@link NodeHealth} defines suspect and sick, and
+ * a call. {@link StuckTaskWatchdog} defines overdue and stuck, the package of {@link NodeHealth} defines sick, and
  * {@link RetryBudget} explains the budget.
  */
 record ExecutorMeters(Engine engine) implements MeterBinder {
@@ -48,10 +48,6 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
                 "ha.tasks.sick",
                 "Tasks that were recently overdue on several nodes",
                 source -> source.sickTasks().size());
-        watchdog.gauge(
-                "ha.node.suspect",
-                "1 while a stuck task makes this node suspect",
-                source -> Meters.oneIf(source.state().suspect() != null));
         health.gauge(
                 "ha.breaker.panic",
                 "1 while so many nodes are sick that none is excluded",

@@ -39,11 +39,6 @@ record BalancedTarget(Call call, CallEnvironment environment) implements Target 
     }
 
     @Override
-    public List<Node> withoutForcedOpen(List<Node> nodes) {
-        return environment.verdict().breakers().withoutForcedOpen(nodes);
-    }
-
-    @Override
     public @Nullable Node choose(List<Node> nodes) {
         return environment.chooser().choose(call.task(), call.key(), nodes).orElse(null);
     }

@@ -89,8 +89,7 @@ final class NodeSearch {
         if (!candidates.isEmpty() && capableNodes.isEmpty()) {
             return failForIncapableNodes(view, candidates);
         }
-        List<Node> remainingNodes = selector.remainingInRound(capableNodes, window.deadline(), now);
-        List<Node> availableNodes = target.withoutForcedOpen(remainingNodes);
+        List<Node> availableNodes = selector.remainingInRound(capableNodes, window.deadline(), now);
         if (!availableNodes.isEmpty()) {
             boolean inTime = window.deadline() - now > 0;
             Attempt attempt = call.attempt(view, number, window.deadline());
@@ -104,8 +103,6 @@ final class NodeSearch {
                 lastObstacle =
                         inTime ? "the load balancer selected no node" : "the timeout expired before any node was tried";
             }
-        } else if (!remainingNodes.isEmpty()) {
-            lastObstacle = "the circuit breakers of all candidate nodes were forced open manually";
         }
         return waitForNode(view, capableNodes, now);
     }
@@ -134,7 +131,7 @@ final class NodeSearch {
             return call.noNode(call.label() + " was not executed. " + reasonNotToWait.get());
         }
         long limit = window.deadline();
-        if (target.withoutForcedOpen(capableNodes).stream().anyMatch(selector::isBusy)) {
+        if (capableNodes.stream().anyMatch(selector::isBusy)) {
             withoutNodeSince = null;
         } else {
             withoutNodeSince = Objects.requireNonNullElse(withoutNodeSince, now);

@@ -110,8 +110,7 @@ final class NodeSelector {
 
     /** Returns the nodes that may still accept the attempt. They include busy nodes, for which the call can wait. */
     private Stream<Node> alternatives(List<Node> nodes) {
-        return verdict.breakers().withoutForcedOpen(nodes).stream()
-                .filter(node -> !skippedNodes.contains(node.incarnation()) || isBusy(node));
+        return nodes.stream().filter(node -> !skippedNodes.contains(node.incarnation()) || isBusy(node));
     }
 
     /**

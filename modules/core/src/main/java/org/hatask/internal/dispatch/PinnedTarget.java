@@ -50,11 +50,6 @@ final class PinnedTarget implements Target {
     }
 
     @Override
-    public List<Node> withoutForcedOpen(List<Node> nodes) {
-        return nodes;
-    }
-
-    @Override
     public Node choose(List<Node> nodes) {
         return member;
     }

@@ -15,9 +15,6 @@ sealed interface Target permits BalancedTarget, PinnedTarget {
     /** Returns the nodes that could run the next attempt. */
     List<Node> possibleNodes();
 
-    /** Removes the nodes that were excluded manually, by forcing their circuit breakers open. */
-    List<Node> withoutForcedOpen(List<Node> nodes);
-
     /** Returns one of the nodes, or null if the load balancer selects none. */
     @Nullable
     Node choose(List<Node> nodes);

@@ -6,12 +6,8 @@ public enum BreakerStatus {
     UP,
     /** The node could not be reached, and receives only an occasional trial call until one succeeds. */
     UNREACHABLE,
-    /** Too many calls to the node were slow or got no response. The node is excluded for a period. */
+    /** Too many calls to the node were slow or got no response, or an operator has forced the breaker open. The node is excluded. */
     SICK,
-    /** A task on the node still runs after its timeout. The node is excluded until that task finishes. */
-    SUSPECT,
     /** The node receives a few calls, whose outcomes decide whether it has recovered. Ends after 30 s without a call. */
-    PROBING,
-    /** The node has recovered and receives a growing share of calls. */
-    RAMPING
+    PROBING
 }

@@ -15,14 +15,6 @@ import java.time.Duration;
 public record FailureSettings(
         int badRate, Duration window, int minimumCalls, Duration quarantine, Duration maxQuarantine, int maxExcluded) {
 
-    /** The percentage of its normal share of calls with which a recovered node starts. */
-    static final int RAMP_START_PERCENT = 10;
-
     /** The number of probe calls that decide whether a node has recovered. The probes may run concurrently. */
     static final int PROBES = 5;
-
-    /** Returns the time over which the share of a recovered node grows to 100 percent. */
-    Duration ramp() {
-        return quarantine;
-    }
 }

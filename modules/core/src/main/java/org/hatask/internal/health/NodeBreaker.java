@@ -2,7 +2,6 @@ package org.hatask.internal.health;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker.StateTransition;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
 import io.github.resilience4j.circuitbreaker.IllegalStateTransitionException;
@@ -20,15 +19,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides whether one node may get calls, with a Resilience4j circuit breaker. A restarted node (a new incarnation)
  * gets a new instance. The {@linkplain org.hatask.internal.health package} defines the terms. The
- * circuit breaker is closed for a healthy or ramping node, open for a sick or suspect node, and half-open during
- * probes. A <em>forced</em> state is a state that only an operator sets and ends. The monitor of this object guards all
- * state.
+ * circuit breaker is closed for a healthy node, open for a sick node, and half-open during probes. The monitor of this
+ * object guards all state.
  *
  * <ul>
  *   <li>{@link #update} makes every change to the circuit breaker, and {@link #setStatus} every change to the status.
  *   <li>An operator can change the circuit breaker at any time, without the monitor. Every decision therefore starts
- *       with {@link #refresh}, and {@link #update} restores a forced state that a concurrent transition has
- *       overwritten.
+ *       with {@link #refresh}.
  *   <li>Slow calls and unanswered calls are both recorded as errors, so one failure rate covers both.
  *   <li>Every change of state of the circuit breaker starts a new <em>generation</em>, and a call counts only in the
  *       generation in which the call started. Calls from before the breaker opened thus do not count as probes.
@@ -73,10 +70,7 @@ final class NodeBreaker {
     /** The state of the circuit breaker at the last {@link #update}. */
     private State breakerState = State.CLOSED;
 
-    /** The forced state that the running {@link #update} has overwritten, if any. */
-    private @Nullable State overwrittenState;
-
-    /** The health by calls and stuck tasks, regardless of {@link #unreachable}. Also read without the monitor. */
+    /** The health by calls, regardless of {@link #unreachable}. Also read without the monitor. */
     private volatile StatusWithReason health = UP;
 
     private boolean unreachable;
@@ -86,10 +80,6 @@ final class NodeBreaker {
     private long idleSinceNanos;
 
     private long sickSinceNanos;
-    private long rampStartNanos;
-    /** The accumulated share in percent. Each offered call adds the current share, and an admitted call costs 100. */
-    private int rampCredit;
-
     private long lastReachedNanos;
 
     /** When the latest call that was slow by a comparison leaves the window. */
@@ -106,7 +96,6 @@ final class NodeBreaker {
         this.nanoTime = nanoTime;
         this.lastReachedNanos = nanoTime.getAsLong();
         this.slowUntilNanos = lastReachedNanos;
-        breaker.getEventPublisher().onStateTransition(event -> detectOverwrite(event.getStateTransition()));
     }
 
     Node node() {
@@ -137,7 +126,7 @@ final class NodeBreaker {
             probesLeft--;
             return generation;
         }
-        return anyway || !isExcluded() ? UNCOUNTED : DENIED;
+        return anyway || !excluded ? UNCOUNTED : DENIED;
     }
 
     /** Records the outcome of a call, and returns whether the state of the circuit breaker changed. */
@@ -170,70 +159,28 @@ final class NodeBreaker {
         return now - slowUntilNanos < 0;
     }
 
-    /** Returns whether the node may get the next call. While the node ramps up, each query uses up part of its share. */
+    /** Returns whether the node may get the next call. */
     boolean admitsCall() {
-        if (isHealthy()) {
-            return true;
+        if (health.status() == BreakerStatus.UP && breaker.getState() == State.CLOSED) {
+            return true; // The common case needs no monitor.
         }
         synchronized (this) {
-            return isAvailable() && (health.status() != BreakerStatus.RAMPING || consumeShare());
+            return !isSick() || !excluded || (breakerState == State.HALF_OPEN && probesLeft > 0);
         }
-    }
-
-    /** Returns whether the node gets any calls, regardless of its share. */
-    private synchronized boolean isAvailable() {
-        return !isSick() || !isExcluded() || (breakerState == State.HALF_OPEN && probesLeft > 0);
-    }
-
-    /** Returns whether an operator has forced the circuit breaker open. */
-    boolean isForcedOpen() {
-        if (isHealthy()) {
-            return false;
-        }
-        synchronized (this) {
-            refresh();
-            return breakerState == State.FORCED_OPEN;
-        }
-    }
-
-    /** Checks for the common case without taking the monitor. */
-    private boolean isHealthy() {
-        return health.status() == BreakerStatus.UP && breaker.getState() == State.CLOSED;
-    }
-
-    private boolean consumeShare() {
-        rampCredit += sharePercent();
-        if (rampCredit < 100) {
-            return false;
-        }
-        rampCredit -= 100;
-        return true;
-    }
-
-    private int sharePercent() {
-        long elapsedPercent =
-                (nanoTime.getAsLong() - rampStartNanos) * 100 / settings.ramp().toNanos();
-        return (int) Math.min(100, Math.max(FailureSettings.RAMP_START_PERCENT, elapsedPercent));
     }
 
     // --- changes
 
-    /** Applies the passing of time: calls leave the window, and quarantines, idle probing and ramps end. */
+    /** Applies the passing of time: calls leave the window, and quarantines and idle probing end. */
     synchronized void tick() {
         refresh();
         if (breakerState == State.CLOSED && breaker.getMetrics().getFailureRate() >= config.getFailureRateThreshold()) {
             // Resilience4j checks the rate only when it records a call, not when good calls leave the window.
             update(breaker::transitionToOpenState, null);
-        } else if (health.status() == BreakerStatus.SICK && breakerState == State.OPEN) {
+        } else if (breakerState == State.OPEN) {
             update(this::halfOpenIfQuarantineIsOver, null);
         } else if (breakerState == State.HALF_OPEN && hasWaitedForProbesInVain()) {
-            update(
-                    breaker::transitionToClosedState,
-                    new StatusWithReason(
-                            BreakerStatus.RAMPING,
-                            "there are no calls to probe it, and its share of the calls is increasing"));
-        } else if (health.status() == BreakerStatus.RAMPING && sharePercent() >= 100) {
-            update(() -> {}, UP);
+            update(breaker::transitionToClosedState, null);
         }
     }
 
@@ -253,39 +200,11 @@ final class NodeBreaker {
         }
     }
 
-    /** Stops calls to the node until {@link #clearSuspect}, because a task is stuck there. */
-    synchronized void markSuspect(String reason) {
-        if (!isForced()) {
-            update(
-                    breakerState == State.OPEN ? () -> {} : breaker::transitionToOpenState,
-                    new StatusWithReason(BreakerStatus.SUSPECT, reason));
-        }
-    }
-
-    /** Lets a suspect node return through probes. */
-    synchronized void clearSuspect(String reason) {
-        if (!isForced() && health.status() == BreakerStatus.SUSPECT) {
-            update(breaker::transitionToHalfOpenState, new StatusWithReason(BreakerStatus.PROBING, reason));
-        }
-    }
-
-    /** Starts a quarantine, unless one is running. */
+    /** Starts a quarantine, unless one is running or an operator has forced a state. */
     synchronized void quarantine(String reason) {
-        if (!isForced() && health.status() != BreakerStatus.SICK) {
-            update(breaker::transitionToOpenState, new StatusWithReason(BreakerStatus.SICK, reason));
-        }
-    }
-
-    /** Makes a restarted node start with probes, because the node was sick before the restart. */
-    synchronized void startProbing(String reason) {
-        if (!isForced()) {
-            // Resilience4j has no transition from closed to half-open.
-            Runnable halfOpen = () -> {
-                breaker.transitionToOpenState();
-                breaker.transitionToHalfOpenState();
-            };
-            update(halfOpen, new StatusWithReason(BreakerStatus.PROBING, reason));
-            excluded = true;
+        refresh();
+        if (breakerState == State.CLOSED || breakerState == State.HALF_OPEN) {
+            update(breaker::transitionToOpenState, reason);
         }
     }
 
@@ -308,47 +227,26 @@ final class NodeBreaker {
     /**
      * Runs an action on the circuit breaker and derives the status from the resulting state.
      *
-     * @param intendedStatus the status that the action is meant to start, or null to derive the status from the new
-     *     state. Ignored if an operator has chosen a different state in the meantime.
+     * @param sickReason why the action opens the circuit breaker, or null to describe the bad calls in its window
      * @return whether the state of the circuit breaker changed
      */
-    private boolean update(Runnable action, @Nullable StatusWithReason intendedStatus) {
+    private boolean update(Runnable action, @Nullable String sickReason) {
         try {
             action.run();
         } catch (IllegalStateTransitionException e) {
             // An operator has changed the state since the last refresh, and the operator's state stays.
         }
-        if (overwrittenState != null) {
-            NodeBreakers.applyIfForced(overwrittenState, breaker);
-            overwrittenState = null;
-        }
         State before = breakerState;
         breakerState = breaker.getState();
-        if (breakerState != before) {
-            generation++;
-            probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
-            rampStartNanos = nanoTime.getAsLong();
-            idleSinceNanos = rampStartNanos;
-            rampCredit = 0;
-            sickSinceNanos = before == State.CLOSED ? nanoTime.getAsLong() : sickSinceNanos;
+        if (breakerState == before) {
+            return false;
         }
-        if (intendedStatus != null && breakerState == stateFor(intendedStatus.status())) {
-            setStatus(intendedStatus, unreachable);
-        } else if (breakerState != before) {
-            setStatus(statusAfter(before), unreachable);
-        }
-        return breakerState != before;
-    }
-
-    /**
-     * Notes that {@link #update} has replaced a forced state. Resilience4j has no compare-and-set, so an operator's command can
-     * arrive between reading the state and a transition, also inside {@code onError}. The event reveals the state that was really
-     * replaced, and is delivered on the thread that made the transition.
-     */
-    private void detectOverwrite(StateTransition transition) {
-        if (Thread.holdsLock(this) && NodeBreakers.isForced(transition.getFromState())) {
-            overwrittenState = transition.getFromState();
-        }
+        generation++;
+        probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
+        idleSinceNanos = nanoTime.getAsLong();
+        sickSinceNanos = before == State.CLOSED ? idleSinceNanos : sickSinceNanos;
+        setStatus(statusAfter(before, sickReason), unreachable);
+        return true;
     }
 
     private void setStatus(StatusWithReason next, boolean nowUnreachable) {
@@ -364,29 +262,17 @@ final class NodeBreaker {
         return unreachable ? UNREACHABLE : health;
     }
 
-    private static State stateFor(BreakerStatus status) {
-        return switch (status) {
-            case SUSPECT, SICK -> State.OPEN;
-            case PROBING -> State.HALF_OPEN;
-            default -> State.CLOSED;
-        };
-    }
-
-    private StatusWithReason statusAfter(State before) {
+    private StatusWithReason statusAfter(State before, @Nullable String sickReason) {
         return switch (breakerState) {
             case FORCED_OPEN ->
                 new StatusWithReason(BreakerStatus.SICK, "its circuit breaker was forced open by an operator");
-            case OPEN -> new StatusWithReason(BreakerStatus.SICK, describeBadCalls(before));
+            case OPEN ->
+                new StatusWithReason(BreakerStatus.SICK, sickReason != null ? sickReason : describeBadCalls(before));
             case HALF_OPEN ->
                 new StatusWithReason(
                         BreakerStatus.PROBING,
                         before == State.OPEN ? "its quarantine is over; the cause was: " + health.reason() : "");
-            case CLOSED ->
-                before == State.HALF_OPEN
-                        ? new StatusWithReason(
-                                BreakerStatus.RAMPING, "the probes succeeded, and its share of the calls is increasing")
-                        : UP;
-            case DISABLED, METRICS_ONLY -> UP;
+            case CLOSED, DISABLED, METRICS_ONLY -> UP;
         };
     }
 
@@ -404,22 +290,10 @@ final class NodeBreaker {
 
     // --- queries
 
-    /**
-     * Returns whether the node is a candidate for exclusion, which also includes suspect nodes and nodes that are being
-     * probed.
-     */
+    /** Returns whether the node is a candidate for exclusion, which includes a node that is being probed. */
     synchronized boolean isSick() {
         refresh();
         return breakerState == State.OPEN || breakerState == State.HALF_OPEN || breakerState == State.FORCED_OPEN;
-    }
-
-    private boolean isForced() {
-        refresh();
-        return NodeBreakers.isForced(breakerState);
-    }
-
-    private boolean isExcluded() {
-        return excluded || breakerState == State.FORCED_OPEN;
     }
 
     void setExcluded(boolean excluded) {
@@ -444,7 +318,7 @@ final class NodeBreaker {
     }
 
     synchronized StatusWithReason currentStatus() {
-        return isSick() && !isExcluded() && !unreachable
+        return isSick() && !excluded && !unreachable
                 ? new StatusWithReason(
                         health.status(),
                         health.reason() + "; the node still gets calls, because too many nodes would be excluded")

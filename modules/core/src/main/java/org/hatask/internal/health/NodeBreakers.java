@@ -1,7 +1,6 @@
 package org.hatask.internal.health;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
-import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowSynchronizationStrategy;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerConfig.SlidingWindowType;
@@ -12,16 +11,13 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.Optional;
 import java.util.function.LongSupplier;
 import org.hatask.internal.cluster.Node;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Registers the circuit breaker of each node in the application's Resilience4j registry, where operators can see and
- * change it. A restarted node gets a new circuit breaker with the same name, which inherits a <em>forced</em> state: a
- * state that only an operator sets and ends, such as {@code FORCED_OPEN}. The monitor of this object guards the changes
- * to the registry.
+ * change it. A restarted node gets a new circuit breaker with the same name. The monitor of this object guards the
+ * changes to the registry.
  */
 public final class NodeBreakers {
 
@@ -103,32 +99,10 @@ public final class NodeBreakers {
         return breaker.getName().startsWith(SHARED_CONFIG_NAME + "-");
     }
 
-    /** Returns whether only an operator enters and leaves this state. */
-    static boolean isForced(State state) {
-        return state == State.FORCED_OPEN || state == State.DISABLED || state == State.METRICS_ONLY;
-    }
-
-    static void applyIfForced(State state, CircuitBreaker breaker) {
-        switch (state) {
-            case FORCED_OPEN -> breaker.transitionToForcedOpenState();
-            case DISABLED -> breaker.transitionToDisabledState();
-            case METRICS_ONLY -> breaker.transitionToMetricsOnlyState();
-            case CLOSED, OPEN, HALF_OPEN -> {}
-        }
-    }
-
-    /**
-     * Registers a circuit breaker for a new incarnation. The new breaker inherits a forced state from its predecessor, or from a
-     * breaker that an operator created under the same name while the node was away.
-     */
-    synchronized CircuitBreaker add(Node node, @Nullable CircuitBreaker predecessor) {
-        Optional<CircuitBreaker> replaced = registry.remove(nameOf(node));
-        CircuitBreaker created = registry.circuitBreaker(nameOf(node), config);
-        if (predecessor != null) {
-            applyIfForced(predecessor.getState(), created);
-        }
-        replaced.ifPresent(other -> applyIfForced(other.getState(), created));
-        return created;
+    /** Registers a new circuit breaker for a new incarnation. */
+    synchronized CircuitBreaker add(Node node) {
+        registry.remove(nameOf(node));
+        return registry.circuitBreaker(nameOf(node), config);
     }
 
     /** Creates a circuit breaker that is not in the registry. */
@@ -138,10 +112,8 @@ public final class NodeBreakers {
 
     /** Registers the circuit breaker again if the application has cleared the registry, as a configuration refresh does. */
     synchronized void ensureRegistered(CircuitBreaker breaker) {
-        CircuitBreaker registeredBreaker = registry.circuitBreaker(breaker.getName(), config);
-        if (registeredBreaker != breaker) {
+        if (registry.circuitBreaker(breaker.getName(), config) != breaker) {
             registry.replace(breaker.getName(), breaker);
-            applyIfForced(registeredBreaker.getState(), breaker);
         }
     }
 

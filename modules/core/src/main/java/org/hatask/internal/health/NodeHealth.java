@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -41,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * IdleSleep} of that timer.
  *
  * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes,
- * the departures, the exclusions and the overdue tasks. A calling thread takes the monitor only for an unknown node, or
+ * the exclusions and the overdue tasks. A calling thread takes the monitor only for an unknown node, or
  * when its call changes the state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
  */
 public final class NodeHealth implements NodeHealthGate {
@@ -54,17 +53,6 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** A longer call needs a comparison to show that its node is fast. */
     private static final Duration LONG_CALL = Duration.ofSeconds(1);
-
-    private static final int MAX_DEPARTURES = 100;
-
-    /**
-     * The state that a departed node passes on to its next incarnation.
-     *
-     * @param breaker read only when the successor joins, because an operator command may still be in progress
-     * @param sickReason null unless the successor must start with probes
-     */
-    private record DepartedNode(
-            CircuitBreaker breaker, @Nullable String sickReason) {}
 
     /**
      * The time after which a call of one task to one node is slow.
@@ -93,9 +81,6 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The conditions that the listener has been notified of, by incarnation. */
     private final Map<String, NodeCondition> publishedConditions = new ConcurrentHashMap<>();
-
-    /** The nodes that have left, by node id, oldest first. */
-    private final Map<String, DepartedNode> departures = new LinkedHashMap<>();
 
     /** The overloads that delay a call of this node, by incarnation. */
     private volatile Map<String, NodeCondition> overloads = Map.of();
@@ -140,11 +125,6 @@ public final class NodeHealth implements NodeHealthGate {
     // --- dispatch
 
     @Override
-    public List<Node> withoutForcedOpen(List<Node> nodes) {
-        return filter(nodes, node -> !breaker(node).isForcedOpen());
-    }
-
-    @Override
     public List<Node> admitNodes(List<Node> nodes) {
         return filter(onlyReachable(nodes), node -> breaker(node).admitsCall());
     }
@@ -165,7 +145,6 @@ public final class NodeHealth implements NodeHealthGate {
         return filter(nodes, node -> isReachable(node, self));
     }
 
-    /** Tests each node exactly once, because a test may use up part of the share of a ramping node. */
     private static List<Node> filter(List<Node> nodes, Predicate<Node> condition) {
         List<Node> matching = new ArrayList<>(nodes);
         matching.removeIf(condition.negate());
@@ -354,7 +333,8 @@ public final class NodeHealth implements NodeHealthGate {
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         checkCalls(latest, now);
-        applyReports(latest, now);
+        updateAttribution(findHangingCalls(now), latest.values(), now);
+        breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
         if (!callsInFlight.isEmpty()
@@ -437,69 +417,23 @@ public final class NodeHealth implements NodeHealthGate {
                 onDeparture(breaker);
             }
         }
-        // Departures come first, because a new incarnation inherits from its predecessor.
+        // Departures come first, because the breaker of a new incarnation takes the name of its predecessor.
         members.forEach(node -> breakers.computeIfAbsent(node.incarnation(), incarnation -> newBreaker(node)));
     }
 
     private void onDeparture(NodeBreaker breaker) {
         Node node = breaker.node();
         registry.remove(breaker.circuitBreaker());
-        String sickReason = breaker.isSick() ? breaker.currentStatus().reason() : null;
-        departures.put(node.id(), new DepartedNode(breaker.circuitBreaker(), sickReason));
-        if (departures.size() > MAX_DEPARTURES) {
-            // Forget the oldest departure, and a state that an operator has forced only if there is no other.
-            departures.values().stream()
-                    .min(Comparator.comparing(departure ->
-                            NodeBreakers.isForced(departure.breaker().getState())))
-                    .ifPresent(departures.values()::remove);
-        }
         publish(breaker);
         publishedConditions.remove(node.incarnation());
         breakers.remove(node.incarnation());
     }
 
     private NodeBreaker newBreaker(Node node) {
-        DepartedNode departedNode = departures.remove(node.id());
-        CircuitBreaker circuitBreaker = registry.add(node, departedNode == null ? null : departedNode.breaker());
+        CircuitBreaker circuitBreaker = registry.add(node);
         // An operator can change the state at any time.
         circuitBreaker.getEventPublisher().onStateTransition(event -> idleSleep.wake());
-        NodeBreaker created = new NodeBreaker(node, circuitBreaker, settings, nanoTime);
-        if (departedNode != null && departedNode.sickReason() != null) {
-            created.startProbing(
-                    "the node was restarted; its previous incarnation was unhealthy: " + departedNode.sickReason());
-        }
-        return created;
-    }
-
-    /** Marks the nodes with a stuck task as suspect, clears the suspicion of the others, and updates the reachability. */
-    private void applyReports(Map<String, HealthReport> byIncarnation, long now) {
-        updateAttribution(findHangingCalls(now), byIncarnation.values(), now);
-        for (NodeBreaker breaker : breakers.values()) {
-            HealthReport report = byIncarnation.get(breaker.node().incarnation());
-            String reason = report == null ? null : suspectReason(report);
-            if (reason != null) {
-                breaker.markSuspect(reason);
-            } else {
-                breaker.clearSuspect("the stuck task has finished");
-            }
-            updateReachability(breaker, report != null);
-        }
-    }
-
-    private @Nullable String suspectReason(HealthReport report) {
-        if (report.suspect() != null) {
-            return report.suspect();
-        }
-        return report.overdue().stream()
-                .filter(entry -> entry.nodeId().equals(report.nodeId())
-                        && attribution.isNodeResponsible(entry.task(), entry.nodeId()))
-                .findFirst()
-                .map(NodeHealth::describe)
-                .orElse(null);
-    }
-
-    private static String describe(OverdueTask entry) {
-        return "task " + entry.task() + " (" + entry.taskId() + ") has not finished within its timeout";
+        return new NodeBreaker(node, circuitBreaker, settings, nanoTime);
     }
 
     private void updateAttribution(List<OverdueTask> observed, Collection<HealthReport> latest, long now) {
@@ -513,7 +447,8 @@ public final class NodeHealth implements NodeHealthGate {
     private synchronized void onLongCallTimeout(NodeBreaker breaker, OverdueTask overdue) {
         updateAttribution(List.of(overdue), reports.get(), nanoTime.getAsLong());
         if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
-            breaker.quarantine(describe(overdue));
+            breaker.quarantine(
+                    "task " + overdue.task() + " (" + overdue.taskId() + ") has not finished within its timeout");
         }
         excludeAndPublish();
     }
@@ -540,7 +475,7 @@ public final class NodeHealth implements NodeHealthGate {
         List<ExclusionGuard.ExclusionCandidate> living = new ArrayList<>();
         for (Node node : view.get().members()) {
             NodeBreaker breaker = breakers.get(node.incarnation());
-            if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable() && !breaker.isForcedOpen()) {
+            if (breaker != null && node.canReceiveTasks() && !breaker.isUnreachable()) {
                 living.add(new ExclusionGuard.ExclusionCandidate(
                         node.incarnation(), breaker.isSick(), breaker.sickSince()));
             }

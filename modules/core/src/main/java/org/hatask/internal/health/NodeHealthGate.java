@@ -15,13 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface NodeHealthGate {
 
-    /** Removes the nodes whose circuit breaker an operator has forced open. Such nodes get no calls, not even as a fallback. */
-    List<Node> withoutForcedOpen(List<Node> nodes);
-
-    /**
-     * Returns the nodes that may get the next call. A node that is ramping up is included in proportion to its share, so each
-     * invocation uses up part of that share.
-     */
+    /** Returns the nodes that may get the next call. */
     List<Node> admitNodes(List<Node> nodes);
 
     /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */

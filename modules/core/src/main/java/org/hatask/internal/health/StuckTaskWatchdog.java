@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Detects task executions (attempts) on this node that keep running although they were interrupted at their timeout.
  * Five seconds after the timeout, such an attempt is <em>overdue</em> and is reported in heartbeats. Ten seconds after
- * the timeout, the attempt is <em>stuck</em>.
+ * the timeout, the attempt is <em>stuck</em>, and makes this node unfit if the node is responsible.
  *
  * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
  */
@@ -31,11 +31,11 @@ public final class StuckTaskWatchdog {
     /**
      * A snapshot of the overdue tasks on this node.
      *
-     * @param suspect the reason why this node is suspect, or null
+     * @param unfit the reason why a stuck task makes this node unfit, or null
      * @param overdue the overdue tasks
      * @param stuck the number of overdue tasks that are stuck
      */
-    public record WatchdogStatus(@Nullable String suspect, List<OverdueTask> overdue, int stuck) {
+    public record WatchdogStatus(@Nullable String unfit, List<OverdueTask> overdue, int stuck) {
 
         static final WatchdogStatus HEALTHY = new WatchdogStatus(null, List.of(), 0);
 
@@ -72,7 +72,7 @@ public final class StuckTaskWatchdog {
         }
         String ownNodeId = nodeId.get();
         List<OverdueTask> overdue = new ArrayList<>();
-        String suspect = null;
+        String unfit = null;
         int stuck = 0;
         for (Overrun overrun : overruns) {
             Attempt attempt = overrun.attempt();
@@ -85,16 +85,16 @@ public final class StuckTaskWatchdog {
                 continue;
             }
             stuck++;
-            if (suspect == null && nodeResponsible.test(attempt.task().name(), ownNodeId)) {
-                suspect = "task " + attempt.task().name() + " (" + attempt.taskId()
+            if (unfit == null && nodeResponsible.test(attempt.task().name(), ownNodeId)) {
+                unfit = "task " + attempt.task().name() + " (" + attempt.taskId()
                         + ") has not finished after its timeout of "
                         + attempt.timeoutText() + ", although it was interrupted";
             }
         }
-        if (suspect != null && before.suspect() != null) {
+        if (unfit != null && before.unfit() != null) {
             // Keep the first reason, even if further tasks get stuck.
-            suspect = before.suspect();
+            unfit = before.unfit();
         }
-        state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(suspect, overdue, stuck);
+        state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(unfit, overdue, stuck);
     }
 }

@@ -3,6 +3,7 @@
  *
  * <p>Each node decides the verdicts from unreachable to overloaded for its own calls, in {@code NodeHealth}. The other verdicts are
  * <em>marks</em>, which a node publishes about itself in its member record. {@code Verdict} applies the marks to work of all kinds.
+ * A restarted node inherits no verdict.
  *
  * <table>
  *   <caption>The verdicts on a node</caption>
@@ -13,25 +14,14 @@
  *       <td>A heartbeat arrives over an open link.
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
- *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}).
+ *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}). Or an
+ *           operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
- *       <td>Probing follows after a waiting time, the <em>quarantine</em>.
- *   <tr><th>forced open ({@code NodeBreakers})
- *       <td>An operator has forced the circuit breaker open.
- *       <td>Shown as sick. Gets no calls, not even as the last resort.
- *       <td>The operator changes the state.
- *   <tr><th>suspect ({@code StuckTaskWatchdog})
- *       <td>A task still runs 5s after its timeout, and {@code OverdueTaskAttribution} attributes this to the node.
- *       <td>Like sick.
- *       <td>Probing follows when the task has finished.
+ *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
  *   <tr><th>probing ({@code NodeBreaker})
- *       <td>The node was sick or suspect, also before a restart.
+ *       <td>The quarantine is over.
  *       <td>Like sick, but gets five calls as <em>probes</em>.
- *       <td>Sick again if too many probes are bad. Otherwise ramping, also after 30s without a probe.
- *   <tr><th>ramping ({@code NodeBreaker})
- *       <td>Probing has found no fault.
- *       <td>Its share of the calls grows from 10 to 100 percent.
- *       <td>After the length of the first quarantine.
+ *       <td>Sick again if too many probes are bad. Otherwise up, also after 30s without a probe.
  *   <tr><th>overloaded ({@code NodeHealth})
  *       <td>Calls wait for a thread although the runs are not slow, and at some time of that wait, no other node had room.
  *       <td>This time does not make a call slow.
@@ -41,7 +31,8 @@
  *       <td>The last resort for work and new masterships.
  *       <td>The application is ready.
  *   <tr><th>unfit ({@code OwnMarks})
- *       <td>The application is unready or broken, or the task of a suspect node still runs 10s after its timeout.
+ *       <td>The application is unready or broken, or a task still runs 10s after its timeout ({@code
+ *           StuckTaskWatchdog}) and {@code OverdueTaskAttribution} attributes this to the node.
  *       <td>Like starting.
  *       <td>The evidence ends.
  *   <tr><th>failing ({@code FailureStreak})

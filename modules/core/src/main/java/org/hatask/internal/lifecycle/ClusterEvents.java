@@ -164,8 +164,8 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
      */
     private static boolean needsWarning(BreakerStatus status) {
         return switch (status) {
-            case SICK, SUSPECT -> true;
-            case UP, RAMPING, PROBING, UNREACHABLE -> false;
+            case SICK -> true;
+            case UP, PROBING, UNREACHABLE -> false;
         };
     }
 

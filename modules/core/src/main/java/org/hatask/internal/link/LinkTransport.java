@@ -379,7 +379,7 @@ public final class LinkTransport implements AutoCloseable {
 
         @Override
         public void onReport(Link link, NodeReport received) {
-            if (received.suspect() != null || !received.overdue().isEmpty()) {
+            if (!received.overdue().isEmpty()) {
                 problemListener.run();
             }
             reportListeners.forEach(listener ->

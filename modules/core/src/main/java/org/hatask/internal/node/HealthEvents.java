@@ -44,8 +44,8 @@ final class HealthEvents {
             String reason = String.valueOf(condition.reason());
             switch (condition.status()) {
                 case UNREACHABLE -> update(view, node, Status.UNREACHABLE, reason);
-                case SICK, SUSPECT, PROBING -> update(view, node, Status.UNHEALTHY, reason);
-                case UP, RAMPING ->
+                case SICK, PROBING -> update(view, node, Status.UNHEALTHY, reason);
+                case UP ->
                     marks.getOrDefault(node.incarnation(), List.of()).stream()
                             .filter(mark -> mark.kind() != VisibleMark.Kind.STARTING)
                             .findFirst()

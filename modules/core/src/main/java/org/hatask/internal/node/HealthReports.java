@@ -29,11 +29,11 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
-        return NodeReport.capture(executor.inFlight(), running, stuck.suspect(), stuck.overdue())
+        return NodeReport.capture(executor.inFlight(), running, stuck.overdue())
                 .withOverloaded(executor.overloadedTasks());
     }
 
-    /** Returns what each node, including this node, last reported about its own stuck, overdue and overloaded tasks. */
+    /** Returns what each node, including this node, last reported about its own overdue and overloaded tasks. */
     static List<HealthReport> latest(
             Node self, TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
@@ -41,13 +41,11 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
             latest.merge(link.incarnation(), link, (a, b) -> a.reportedAt() > b.reportedAt() ? a : b);
         }
         List<HealthReport> reports = new ArrayList<>();
-        reports.add(new HealthReport(
-                self.id(), self.incarnation(), ownStatus.suspect(), ownStatus.overdue(), executor.overloadedTasks()));
+        reports.add(new HealthReport(self.id(), self.incarnation(), ownStatus.overdue(), executor.overloadedTasks()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                reports.add(new HealthReport(
-                        link.nodeId(), incarnation, report.suspect(), report.overdue(), report.overloaded()));
+                reports.add(new HealthReport(link.nodeId(), incarnation, report.overdue(), report.overloaded()));
             }
         });
         return reports;

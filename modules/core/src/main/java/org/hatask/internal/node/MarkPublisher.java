@@ -93,7 +93,7 @@ public final class MarkPublisher {
     }
 
     private void updateOwnMarks(ClusterView view, long now) {
-        String stuck = engine.watchdog().state().suspect();
+        String stuck = engine.watchdog().state().unfit();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
                 view,

@@ -206,7 +206,6 @@ class StrategiesTest {
                 0,
                 inFlight,
                 Stream.of(taskIds).map(id -> new RunningTask("x", id, 0)).toList(),
-                null,
                 List.of(),
                 List.of(),
                 0);

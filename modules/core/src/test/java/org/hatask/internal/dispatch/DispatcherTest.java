@@ -149,7 +149,7 @@ class DispatcherTest {
     void aCallToAllNodesWaitsForTheMembersAndCountsAsOneCall() {
         cluster.setMembers(List.of(), OperatorCommands.NONE);
         answer.complete(new Outcome.Succeeded(null));
-        fitness.forcedOpen.add("n2");
+        fitness.unhealthy.add("n2");
         CompletableFuture<Void> call = CompletableFuture.runAsync(
                 () -> assertThatNoException().isThrownBy(() -> dispatcher.call(task("evict"), new Object[0])));
         await().until(() -> !recorder.events.isEmpty());

@@ -198,7 +198,7 @@ class ExecutionTest {
 
     @Test
     void aPinnedExecutionRetriesOnItsMemberDespiteBreakerAndBalancer() {
-        fitness.forcedOpen.add("n2");
+        fitness.unhealthy.add("n2");
         fitness.denying.add("n2");
         strategyWantsNone = true;
 
@@ -624,18 +624,6 @@ class ExecutionTest {
 
         fitness.denying.add("n3");
         assertThat(tried(execution("any").next()).node()).isEqualTo(n3);
-    }
-
-    @Test
-    void aNodeWithAForcedOpenBreakerIsNotTriedEvenAsTheLast() {
-        fitness.forcedOpen.addAll(List.of("n1", "n2", "n3"));
-        Execution barred = execution("any", false, Duration.ofSeconds(1));
-        while (barred.next() instanceof Action.Wait wait) {
-            nanos += wait.atMost().toNanos();
-        }
-
-        assertThat(thrown(barred.next())).hasMessageContaining("forced open manually");
-        assertThat(fitness.events).isEmpty();
     }
 
     @Test

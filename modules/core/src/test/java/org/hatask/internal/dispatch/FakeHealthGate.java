@@ -19,13 +19,7 @@ public final class FakeHealthGate implements NodeHealthGate {
     public final Set<String> unreachable = new HashSet<>();
     final Set<String> unhealthy = new HashSet<>();
     final Set<String> denying = new HashSet<>();
-    final Set<String> forcedOpen = new HashSet<>();
     final List<String> events = new CopyOnWriteArrayList<>();
-
-    @Override
-    public List<Node> withoutForcedOpen(List<Node> nodes) {
-        return nodes.stream().filter(node -> !forcedOpen.contains(node.id())).toList();
-    }
 
     @Override
     public List<Node> admitNodes(List<Node> nodes) {

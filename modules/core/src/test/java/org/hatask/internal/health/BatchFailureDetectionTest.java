@@ -2,9 +2,7 @@ package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.health.BreakerStatus.PROBING;
-import static org.hatask.internal.health.BreakerStatus.RAMPING;
 import static org.hatask.internal.health.BreakerStatus.SICK;
-import static org.hatask.internal.health.BreakerStatus.SUSPECT;
 import static org.hatask.internal.health.BreakerStatus.UP;
 import static org.hatask.internal.health.HealthFixture.BATCH;
 import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
@@ -40,7 +38,7 @@ class BatchFailureDetectionTest {
         fixture.advanceSeconds(61);
         assertThat(fixture.status("n2")).isEqualTo(PROBING);
         fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 
     @Test
@@ -53,15 +51,6 @@ class BatchFailureDetectionTest {
         trials.forEach(trial -> trial.complete(SUCCEEDED, fixture.nanos));
 
         assertThat(fixture.changes).isEmpty();
-    }
-
-    @Test
-    void aSicknessIsReportedAlthoughASuspicionOvertakesIt() {
-        whenTheBreakerOfN2Opens(() -> fixture.reports.put("n2", report("n2", "task x is stuck")));
-
-        fixture.makeSick("n2");
-
-        assertThat(fixture.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> SUSPECT");
     }
 
     @Test
@@ -104,26 +93,14 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void aNodesReportAboutItselfIsTrusted() {
-        fixture.reports.put("n2", report("n2", "task x is stuck"));
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
-        assertThat(fixture.reason("n2")).isEqualTo("task x is stuck");
-
-        fixture.reports.put("n2", report("n2", null));
-
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
-    }
-
-    @Test
-    void theSameTaskOverdueOnTwoNodesIsASickTaskAndNoFurtherNodeIsExcludedForIt() {
-        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_000)));
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(SUSPECT);
-
-        fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 600_000)));
+    void theSameTaskOverdueOnTwoNodesIsASickTaskAndOnlyTheFirstNodeIsResponsible() {
+        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_000)));
         fixture.advance(Duration.ZERO);
 
-        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
-        assertThat(fixture.status("n3")).isEqualTo(UP);
+        fixture.reports.put("n3", report("n3", overdue("t2", "n3", 600_000)));
+        fixture.advance(Duration.ZERO);
+
+        assertThat(responsibleNodes()).containsExactly("n2");
         assertThat(fixture.sickTasks).singleElement().satisfies(task -> {
             assertThat(task.task()).isEqualTo("report");
             assertThat(task.nodes()).containsExactly("n2", "n3");
@@ -133,25 +110,25 @@ class BatchFailureDetectionTest {
 
     @Test
     void aTaskThatMovesOnToASecondNodeAndIsOverdueThereIsSickToo() {
-        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_000)));
+        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_000)));
         fixture.advance(Duration.ZERO);
-        fixture.reports.put("n2", report("n2", null));
+        fixture.reports.put("n2", report("n2"));
         fixture.advanceSeconds(10 * 60 + 30);
 
-        fixture.reports.put("n3", report("n3", null, overdue("t1", "n3", 600_000)));
+        fixture.reports.put("n3", report("n3", overdue("t1", "n3", 600_000)));
         fixture.advance(Duration.ZERO);
 
-        assertThat(fixture.status("n3")).isEqualTo(UP);
+        assertThat(responsibleNodes()).containsExactly("n2");
         assertThat(fixture.sickTasks).hasSize(1);
     }
 
     @Test
     void reportsOfOtherNodesOnlyShowThatTheTaskIsSick() {
         // Only the caller n3 reports the overdue task; n2 does not.
-        fixture.reports.put("n3", report("n3", null, overdue("t1", "n2", 600_000)));
+        fixture.reports.put("n3", report("n3", overdue("t1", "n2", 600_000)));
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
 
-        fixture.reports.put("n1", report("n1", null, overdue("t2", "n1", 600_000)));
+        fixture.reports.put("n1", report("n1", overdue("t2", "n1", 600_000)));
         fixture.advanceSeconds(2);
 
         assertThat(fixture.sickTasks).hasSize(1);
@@ -160,38 +137,33 @@ class BatchFailureDetectionTest {
 
     @Test
     void twoNodesThatFindOutAtTheSameTimeBlameTheOneWhereItBegan() {
-        fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 600_100)));
+        fixture.reports.put("n3", report("n3", overdue("t2", "n3", 600_100)));
         fixture.advance(Duration.ZERO);
-        fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 600_900)));
+        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_900)));
         fixture.advance(Duration.ZERO);
 
-        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
-        assertThat(fixture.status("n3")).isEqualTo(PROBING);
+        assertThat(responsibleNodes()).containsExactly("n2");
     }
 
     @Test
     void reportsOfDifferentAgesDoNotMoveTheBlameBackAndForth() {
         for (int second = 0; second < 5; second++) {
-            fixture.reports.put("n2", report("n2", null, overdue("t1", "n2", 7_000 + second * 1_000)));
+            fixture.reports.put("n2", report("n2", overdue("t1", "n2", 7_000 + second * 1_000)));
             fixture.advance(Duration.ofMillis(500));
-            fixture.reports.put("n3", report("n3", null, overdue("t2", "n3", 7_510 + second * 1_000)));
+            assertThat(responsibleNodes()).containsExactly("n2");
+            fixture.reports.put("n3", report("n3", overdue("t2", "n3", 7_510 + second * 1_000)));
             fixture.advance(Duration.ofMillis(500));
+            assertThat(responsibleNodes()).containsExactly("n2");
         }
-
-        assertThat(fixture.changes).containsExactly("n2 UP -> SUSPECT");
     }
 
     @Test
-    void suspectNodesRecoverAndThePanicEndsWithoutAnyCall() {
-        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, "task x is stuck")));
-        assertThat(fixture.advanceSeconds(70).panic).isTrue();
-        fixture.reports.clear();
-        assertThat(fixture.advance(Duration.ZERO).advanceSeconds(29).status("n2"))
-                .isEqualTo(PROBING);
+    void sickNodesRecoverAndThePanicEndsWithoutAnyCall() {
+        assertThat(fixture.makeSick("n2").makeSick("n3").panic).isTrue();
+        assertThat(fixture.advanceSeconds(31).advanceSeconds(29).status("n2")).isEqualTo(PROBING);
 
-        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
         assertThat(fixture.panic).isFalse();
-        assertThat(fixture.advanceSeconds(30).status("n2")).isEqualTo(UP);
     }
 
     @Test
@@ -203,12 +175,12 @@ class BatchFailureDetectionTest {
         probe.complete(SUCCEEDED, fixture.nanos);
 
         assertThat(fixture.advanceSeconds(29).status("n2")).isEqualTo(PROBING);
-        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
     }
 
     @Test
     void aTaskIsSickUntilAMinuteAfterItWasLastOverdue() {
-        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, null, overdue("t", id, 7_000))));
+        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, overdue("t", id, 7_000))));
         fixture.advance(Duration.ZERO).reports.clear();
 
         assertThat(fixture.advanceSeconds(60).health.sickTasks()).hasSize(1);
@@ -228,12 +200,17 @@ class BatchFailureDetectionTest {
         fixture.unreachable.remove("n2");
         assertThat(fixture.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
 
-        fixture.reports.put("n2", report("n2", null));
+        fixture.reports.put("n2", report("n2"));
         assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
     }
 
-    private HealthReport report(String id, String suspect, OverdueTask... overdue) {
-        return new HealthReport(id, fixture.node(id).incarnation(), suspect, List.of(overdue), List.of());
+    /** Returns the nodes that become unfit if the task {@code report} gets stuck there. */
+    private Stream<String> responsibleNodes() {
+        return Stream.of("n1", "n2", "n3").filter(id -> fixture.health.isNodeResponsible("report", id));
+    }
+
+    private HealthReport report(String id, OverdueTask... overdue) {
+        return new HealthReport(id, fixture.node(id).incarnation(), List.of(overdue), List.of());
     }
 
     private static OverdueTask overdue(String taskId, String node, long millis) {

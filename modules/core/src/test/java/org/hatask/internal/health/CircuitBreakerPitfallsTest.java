@@ -2,7 +2,6 @@ package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.health.BreakerStatus.PROBING;
-import static org.hatask.internal.health.BreakerStatus.RAMPING;
 import static org.hatask.internal.health.BreakerStatus.SICK;
 import static org.hatask.internal.health.BreakerStatus.UP;
 import static org.hatask.internal.health.HealthFixture.BATCH;
@@ -103,7 +102,7 @@ class CircuitBreakerPitfallsTest {
         assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(PROBING);
 
         fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 
     @Test
@@ -154,7 +153,7 @@ class CircuitBreakerPitfallsTest {
 
         assertThat(fixture.status("n2")).isEqualTo(PROBING);
         fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
     }
 
     @ParameterizedTest
@@ -211,16 +210,13 @@ class CircuitBreakerPitfallsTest {
     }
 
     @Test
-    void aNodeThatWasStartedAgainWhileItWasSickReturnsThroughProbes() {
+    void aNodeThatWasStartedAgainWhileItWasSickIsUp() {
         fixture.makeSick("n2");
+
         fixture.restart("n2");
-        assertThat(fixture.status("n2")).isEqualTo(PROBING);
-        assertThat(fixture.reason("n2"))
-                .startsWith("the node was restarted; its previous incarnation was unhealthy: 10 of 10 calls");
 
-        fixture.calls(5, "n2", Duration.ZERO, SUCCEEDED);
-
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
+        assertThat(fixture.admittedIds()).contains("n2");
     }
 
     @Test

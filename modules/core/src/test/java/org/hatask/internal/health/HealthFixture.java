@@ -66,7 +66,6 @@ final class HealthFixture implements HealthListener {
     long nanos = -5_000_000_000L;
 
     final IdleSleep idleSleep = new IdleSleep(() -> nanos, Duration.ZERO);
-    Runnable onClockRead = () -> {};
     private Runnable meanwhile = () -> {};
     private int tasks;
 
@@ -86,7 +85,7 @@ final class HealthFixture implements HealthListener {
         }
         health = new NodeHealth(
                 settings,
-                new NodeBreakers(registry, settings, this::breakerTime, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
+                new NodeBreakers(registry, settings, () -> nanos, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
                 Duration.ofMinutes(10),
                 this::view,
                 node -> !unreachable.contains(node.id()),
@@ -104,11 +103,6 @@ final class HealthFixture implements HealthListener {
             meanwhile = () -> {};
             action.run();
         };
-    }
-
-    private long breakerTime() {
-        onClockRead.run();
-        return nanos;
     }
 
     private ClusterView view() {
@@ -196,17 +190,6 @@ final class HealthFixture implements HealthListener {
     /** Returns the ids of the nodes that may get the next call. */
     List<String> admittedIds() {
         return health.admitNodes(members).stream().map(Node::id).toList();
-    }
-
-    /** Returns how many of a hundred calls the node is admitted for. */
-    int share(String id) {
-        int share = 0;
-        for (int i = 0; i < 100; i++) {
-            if (admittedIds().contains(id)) {
-                share++;
-            }
-        }
-        return share;
     }
 
     @Override

@@ -3,10 +3,11 @@ package org.hatask.internal.health;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.health.BreakerStatus.PROBING;
 import static org.hatask.internal.health.BreakerStatus.SICK;
-import static org.hatask.internal.health.BreakerStatus.SUSPECT;
 import static org.hatask.internal.health.BreakerStatus.UP;
+import static org.hatask.internal.health.HealthFixture.BATCH;
 import static org.hatask.internal.health.HealthFixture.BROKE;
 import static org.hatask.internal.health.HealthFixture.QUOTE;
+import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker.State;
@@ -32,12 +33,6 @@ class NodeBreakersTest {
         return fixture.registry.getAllCircuitBreakers().stream()
                 .map(CircuitBreaker::getName)
                 .sorted()
-                .toList();
-    }
-
-    private List<String> allowed() {
-        return fixture.health.withoutForcedOpen(fixture.members).stream()
-                .map(node -> node.id())
                 .toList();
     }
 
@@ -69,119 +64,76 @@ class NodeBreakersTest {
     }
 
     @Test
-    void aNodeWhoseBreakerIsForcedOpenGetsNoWorkUntilItIsClosed() {
+    void aNodeWhoseBreakerIsForcedOpenIsSickUntilItIsClosed() {
         breaker("n2").transitionToForcedOpenState();
-        fixture.advance(Duration.ofHours(1));
+        fixture.advance(Duration.ZERO).advance(Duration.ofHours(1));
 
         assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
-        assertThat(allowed()).containsExactly("n1", "n3");
         assertThat(fixture.status("n2")).isEqualTo(SICK);
         assertThat(fixture.reason("n2")).isEqualTo("its circuit breaker was forced open by an operator");
 
         breaker("n2").transitionToClosedState();
         fixture.advance(Duration.ZERO);
 
-        assertThat(allowed()).containsExactly("n1", "n2", "n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
         assertThat(fixture.status("n2")).isEqualTo(UP);
-        assertThat(fixture.share("n2")).isEqualTo(100);
     }
 
     @Test
-    void theGuardDoesNotOverruleAForcedOpenBreaker() {
-        breaker("n2").transitionToForcedOpenState();
-        breaker("n3").transitionToForcedOpenState();
-        fixture.advance(Duration.ZERO);
-
-        assertThat(fixture.panic).isFalse();
-        assertThat(allowed()).containsExactly("n1");
-    }
-
-    @Test
-    void aForcedOpenBreakerStaysOpenWhenTheNodeRestarts() {
+    void aNodeWhoseBreakerIsForcedOpenGetsCallsAsTheLastResort() {
         breaker("n2").transitionToForcedOpenState();
         fixture.advance(Duration.ZERO);
+        assertThat(fixture.startAttempt("n2", QUOTE)).isNull();
 
-        fixture.restart("n2");
+        fixture.unreachable.add("n3");
+        fixture.advanceSeconds(1).makeSick("n1");
 
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2");
+        fixture.call("n2", BATCH, Duration.ofMinutes(10), TIMED_OUT);
         assertThat(breaker("n2").getState()).isEqualTo(State.FORCED_OPEN);
-        assertThat(allowed()).containsExactly("n1", "n3");
     }
 
     @Test
-    void soItDoesWhenTheNewProcessTakesThePlaceOfTheOldWithinOneTick() {
+    void aRestartEndsAForcedState() {
         breaker("n2").transitionToForcedOpenState();
         fixture.advance(Duration.ZERO);
 
         fixture.members = List.of(fixture.node("n1"), HealthFixture.node("n2", "b"), fixture.node("n3"));
 
-        assertThat(allowed()).as("before the timer fires").containsExactly("n1", "n3");
-        fixture.advance(Duration.ZERO);
-        assertThat(allowed()).containsExactly("n1", "n3");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
+        assertThat(breaker("n2").getState()).isEqualTo(State.CLOSED);
     }
 
     @Test
     void aCallerThatStillGoesToAProcessThatHasLeftChangesNothing() {
         Node gone = fixture.node("n2");
-        breaker("n2").transitionToForcedOpenState();
-        fixture.advance(Duration.ZERO);
         fixture.members = List.of(fixture.node("n1"), fixture.node("n3"));
         fixture.advance(Duration.ZERO);
 
-        fixture.health
-                .startAttempt(gone, fixture.attempt(QUOTE), true, fixture.nanos)
-                .complete(BROKE, fixture.nanos);
+        for (int i = 0; i < 10; i++) {
+            fixture.health
+                    .startAttempt(gone, fixture.attempt(QUOTE), true, fixture.nanos)
+                    .complete(BROKE, fixture.nanos);
+        }
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n3");
         fixture.members = List.of(fixture.node("n1"), HealthFixture.node("n2", "b"), fixture.node("n3"));
         fixture.advance(Duration.ZERO);
 
-        assertThat(allowed()).containsExactly("n1", "n3");
-        assertThat(fixture.changes).as("once of each process").containsExactly("n2 UP -> SICK", "n2 UP -> SICK");
-    }
-
-    @Test
-    void aForcedOpenBreakerStaysOpenWhenAStuckTaskEndsInTheSameMoment() {
-        fixture.reports.put(
-                "n2",
-                new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
-        fixture.advance(Duration.ZERO);
-
-        breaker("n2").transitionToForcedOpenState();
-        fixture.reports.clear();
-        fixture.advance(Duration.ZERO);
-
-        assertThat(allowed()).containsExactly("n1", "n3");
-        assertThat(fixture.changes).containsExactly("n2 UP -> SUSPECT", "n2 SUSPECT -> SICK");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
+        assertThat(fixture.changes).isEmpty();
     }
 
     @Test
     void aDisabledBreakerLetsEverythingThrough() {
         breaker("n2").transitionToDisabledState();
         fixture.advance(Duration.ZERO);
-        fixture.reports.put(
-                "n2",
-                new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
 
         fixture.calls(100, "n2", Duration.ZERO, BROKE);
+        fixture.call("n2", BATCH, Duration.ofMinutes(10), TIMED_OUT);
         fixture.advance(Duration.ZERO);
 
         assertThat(fixture.admittedIds()).contains("n2");
         assertThat(fixture.status("n2")).isEqualTo(UP);
-    }
-
-    @Test
-    void aNodeWithAStuckTaskIsShownAsOpenAndNotForcedOpen() {
-        fixture.reports.put(
-                "n2",
-                new HealthReport("n2", fixture.node("n2").incarnation(), "a task is stuck", List.of(), List.of()));
-        fixture.advance(Duration.ofHours(1));
-
-        assertThat(fixture.status("n2")).isEqualTo(SUSPECT);
-        assertThat(breaker("n2").getState()).isEqualTo(State.OPEN);
-
-        fixture.reports.clear();
-        fixture.advance(Duration.ZERO);
-
-        assertThat(fixture.status("n2")).isEqualTo(PROBING);
     }
 
     @Test

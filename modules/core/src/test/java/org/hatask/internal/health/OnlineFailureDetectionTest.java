@@ -2,7 +2,6 @@ package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.health.BreakerStatus.PROBING;
-import static org.hatask.internal.health.BreakerStatus.RAMPING;
 import static org.hatask.internal.health.BreakerStatus.SICK;
 import static org.hatask.internal.health.BreakerStatus.UP;
 import static org.hatask.internal.health.HealthFixture.BROKE;
@@ -84,7 +83,7 @@ class OnlineFailureDetectionTest {
     private void reportOverload(String... ids) {
         for (String id : ids) {
             fixture.reports.put(
-                    id, new HealthReport(id, fixture.node(id).incarnation(), null, List.of(), List.of(QUOTE.name())));
+                    id, new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name())));
         }
     }
 
@@ -159,7 +158,7 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void afterQuarantineAndProbesARecoveredServerGetsAGrowingShare() {
+    void afterQuarantineAndProbesARecoveredServerGetsItsShare() {
         fixture.makeSick("n2");
         fixture.advanceSeconds(30);
         assertThat(fixture.status("n2")).isEqualTo(SICK);
@@ -171,13 +170,9 @@ class OnlineFailureDetectionTest {
         assertThat(fixture.admittedIds()).contains("n2");
 
         fixture.calls(5, "n2", USUAL, SUCCEEDED);
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
-        assertThat(fixture.share("n2")).isEqualTo(10);
-        assertThat(fixture.advanceSeconds(15).share("n2")).isEqualTo(50);
-        assertThat(fixture.advanceSeconds(15).share("n2")).isEqualTo(100);
         assertThat(fixture.status("n2")).isEqualTo(UP);
-        assertThat(fixture.changes)
-                .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n2", "n3");
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> UP");
     }
 
     @ParameterizedTest
@@ -201,21 +196,7 @@ class OnlineFailureDetectionTest {
         moveOn.run();
         moveOn.run();
 
-        assertThat(fixture.changes)
-                .containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> RAMPING", "n2 RAMPING -> UP");
-    }
-
-    @Test
-    void aRecoveringNodeStartsWithATenthOfItsShare() {
-        fixture.makeSick("n2");
-        fixture.advanceSeconds(30);
-        fixture.advance(Duration.ofMillis(1));
-        fixture.calls(5, "n2", USUAL, SUCCEEDED);
-        int share = 0;
-        for (int i = 0; i < 100; i++) {
-            share += fixture.admittedIds().contains("n2") ? 1 : 0;
-        }
-        assertThat(share).isEqualTo(10);
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK", "n2 SICK -> PROBING", "n2 PROBING -> UP");
     }
 
     @Test
@@ -247,11 +228,11 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
-    void aServerThatFallsIllAgainOnTheRampIsExcludedAgain() {
+    void aServerThatFallsIllAgainAfterItsProbesIsExcludedAgain() {
         fixture.makeSick("n2");
         fixture.advanceSeconds(31);
         fixture.calls(5, "n2", USUAL, SUCCEEDED);
-        assertThat(fixture.status("n2")).isEqualTo(RAMPING);
+        assertThat(fixture.status("n2")).isEqualTo(UP);
 
         fixture.makeSick("n2");
 

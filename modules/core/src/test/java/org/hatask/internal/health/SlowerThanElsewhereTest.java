@@ -287,7 +287,7 @@ class SlowerThanElsewhereTest {
     void aTaskWhoseSlotsAllHangIsSickAlthoughItsCallsWaitedForAThreadAtFirst() {
         load(60, node -> 100);
         for (String node : List.of("n1", "n2")) {
-            fixture.reports.put(node, new HealthReport(node, node + "-a", null, List.of(), List.of(task.name())));
+            fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(), List.of(task.name())));
         }
         load(30, node -> HANG_MILLIS);
         // From now on, the nodes report no overload and refuse further calls.

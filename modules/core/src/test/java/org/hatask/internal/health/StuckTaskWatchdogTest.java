@@ -121,7 +121,7 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aTaskThatIgnoresItsTimeoutIsOverdueAfterFiveSecondsAndItsNodeSuspectAfterTen() {
+    void aTaskThatIgnoresItsTimeoutIsOverdueAfterFiveSecondsAndItsNodeUnfitAfterTen() {
         begin("stubborn");
 
         passSeconds(604);
@@ -131,14 +131,14 @@ class StuckTaskWatchdogTest {
         assertThat(watchdog.state().overdue())
                 .as("10:05")
                 .containsExactly(new OverdueTask("bean.stubborn", "stubborn-1", "n1", 605_000));
-        assertThat(watchdog.state().suspect()).isNull();
+        assertThat(watchdog.state().unfit()).isNull();
         await().until(() -> desk.interrupts.get() == 1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
 
         passSeconds(4);
-        assertThat(watchdog.state().suspect()).as("10:09").isNull();
+        assertThat(watchdog.state().unfit()).as("10:09").isNull();
         passSeconds(1);
-        assertThat(watchdog.state().suspect())
+        assertThat(watchdog.state().unfit())
                 .as("10:10")
                 .contains("bean.stubborn")
                 .contains("stubborn-1");
@@ -152,11 +152,11 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void theSuspicionEndsWithTheTask() {
+    void theNodeIsFitAgainWhenTheTaskEnds() {
         CompletableFuture<Outcome> outcome = begin("stubborn");
         passSeconds(600);
         passSeconds(10);
-        assertThat(watchdog.state().suspect()).isNotNull();
+        assertThat(watchdog.state().unfit()).isNotNull();
 
         desk.leave.countDown();
         assertThat(outcome).succeedsWithin(PATIENCE);
@@ -167,7 +167,7 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aTaskThatHeedsTheInterruptLeavesNoSuspicionAndItsOutcomeIsUnknown() {
+    void aTaskThatHeedsTheInterruptLeavesTheNodeFitAndItsOutcomeIsUnknown() {
         CompletableFuture<Outcome> outcome = begin("obedient");
 
         passSeconds(600);
@@ -208,13 +208,13 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aNodeIsNotSuspectForATaskThatIsToBlameItself() {
+    void aNodeIsNotUnfitForATaskThatIsToBlameItself() {
         blamed = false;
         begin("stubborn");
         passSeconds(600);
         passSeconds(10);
 
-        assertThat(watchdog.state().suspect()).isNull();
+        assertThat(watchdog.state().unfit()).isNull();
         assertThat(watchdog.state().overdue()).hasSize(1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
     }

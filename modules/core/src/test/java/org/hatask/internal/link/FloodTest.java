@@ -72,7 +72,7 @@ class FloodTest {
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
                 new TestTasks().receiver,
-                () -> NodeReport.capture(0, List.of(), null, List.of()),
+                () -> NodeReport.capture(0, List.of(), List.of()),
                 TestNode.settings(Duration.ofSeconds(5), 32),
                 new TcpConnector(TestNode.LONG_TIMEOUTS, null));
         transports.add(transport);

@@ -65,7 +65,7 @@ class TcpLinkTest {
                 ClusterKeys.of(TestNode.KEY),
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.capture(0, List.of(), null, List.of()),
+                () -> NodeReport.capture(0, List.of(), List.of()),
                 settings,
                 new TcpConnector(settings, null));
         opened.add(transport);

@@ -46,7 +46,7 @@ public final class TestNode implements AutoCloseable {
                 keys,
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.capture(tasks.executed.size(), List.of(), null, List.of()),
+                () -> NodeReport.capture(tasks.executed.size(), List.of(), List.of()),
                 settings,
                 connector);
         try {

@@ -140,7 +140,7 @@ class EcosystemTest {
     }
 
     @Test
-    void aNodeWhoseBreakerIsForcedOpenGetsNoCallsUntilItIsClosed() throws Exception {
+    void aNodeWhoseBreakerIsForcedOpenIsLeftOutUntilItIsClosed() throws Exception {
         assertThat(whoExecutes()).containsExactlyInAnyOrder("n1", "n2");
 
         breaker("ha-task-n2").transitionToForcedOpenState();

@@ -30,6 +30,7 @@ import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TestNodes;
 import org.hatask.internal.actuator.endpoint.HaEndpoint;
 import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.internal.cluster.CommandHandler;
 import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.node.ClusterParts;
@@ -255,7 +256,9 @@ class BadNodeTest {
         assertThat(results(50, jobs::retried)).containsOnly("n1");
         assertThat(results(200, jobs::once)).filteredOn("failed"::equals).hasSizeBetween(10, 20);
         awaitConcern("n2 is FAILING", "jobs.once", "IllegalStateException");
-        assertThat(report().members()).map(node -> node.health().status()).containsExactly("UP", "FAILING");
+        assertThat(report().members())
+                .map(node -> node.health().status())
+                .containsExactly(HealthStatus.UP, HealthStatus.FAILING);
         await().atMost(TestNodes.TIMEOUT)
                 .untilAsserted(() -> assertThat(healthEvents("n1"))
                         .anySatisfy(event -> assertThat(event).contains("n2 is UNHEALTHY", "IllegalStateException")));
@@ -305,7 +308,7 @@ class BadNodeTest {
 
         assertThat(CacheLoader.SERVED_BY).containsOnly("n1");
         assertThat(Stream.generate(desk::once).limit(20)).containsOnly("n1");
-        assertThat(report().members().get(1).health().status()).isEqualTo("STARTING");
+        assertThat(report().members().get(1).health().status()).isEqualTo(HealthStatus.STARTING);
 
         released.complete(null);
         start.join();
@@ -472,7 +475,7 @@ class BadNodeTest {
         assertThat(desk.once()).isEqualTo("n1");
         assertThat(report().members().get(1).health().status())
                 .as("the backup, which refuses web traffic")
-                .isEqualTo("UP");
+                .isEqualTo(HealthStatus.UP);
     }
 
     @Test
@@ -481,9 +484,7 @@ class BadNodeTest {
         Desk desk = startTwoNodes("ha.topology=master-slave");
         assertThatThrownBy(() -> desk.read(true)).isInstanceOf(HaTaskTimeoutException.class);
 
-        await().atMost(TestNodes.TIMEOUT)
-                .until(() -> !report().failureDetection().findings().isEmpty());
-        awaitConcern("n2 is SUSPECT", "desk.read");
+        awaitConcern("n2 is UNFIT", "desk.read");
 
         assertThat(desk.read(false)).isEqualTo("n2");
     }

@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.integration.TestNodes;
 import org.hatask.internal.actuator.endpoint.HaEndpoint;
+import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.support.EachGeneration;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
@@ -53,7 +54,7 @@ class ReadinessGroupTest {
                     .untilAsserted(() -> assertThat(
                                     n2.getBean(HaEndpoint.class).report().members())
                             .map(node -> node.health().status())
-                            .containsExactly("UNFIT", "UP"));
+                            .containsExactly(HealthStatus.UNFIT, HealthStatus.UP));
             assertThat(Stream.generate(desk::where).limit(20)).containsOnly("n2");
             await().untilAsserted(() -> assertThat(n1.getBean(MeterRegistry.class)
                             .find("ha.node.excluded")

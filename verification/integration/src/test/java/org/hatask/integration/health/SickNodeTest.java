@@ -232,7 +232,7 @@ class SickNodeTest {
         CountDownLatch ended = new CountDownLatch(1);
         Desk.STUCK.put(stuckNode, ended);
         Desk batch = nodes.node(stuckNode).bean(Desk.class);
-        // Use a local call, so that the other nodes detect the stuck task only through heartbeats.
+        // Use a local call, so that the other nodes detect the stuck task only through the mark.
         FutureTask<String> call = new FutureTask<>(batch::batch);
         Thread caller = new Thread(call);
         for (String judge : new String[] {"n1", "n2", "n3"}) {
@@ -242,7 +242,7 @@ class SickNodeTest {
         }
         caller.start();
         for (String judge : new String[] {"n1", "n2", "n3"}) {
-            await().until(() -> health(judge, stuckNode).path("status").asText().equals("SUSPECT"));
+            await().until(() -> health(judge, stuckNode).path("status").asText().equals("UNFIT"));
         }
         assertThat(share(30)).hasSize(2).doesNotContainKey(stuckNode);
         // A stuck task does not block its caller, even on the same node.

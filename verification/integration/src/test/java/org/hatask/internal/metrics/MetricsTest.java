@@ -355,7 +355,7 @@ class MetricsTest {
         await().untilAsserted(() -> {
             Scrape with = scrape("n1");
             assertThat(with.sum("ha_cluster_members", "state=up")).isEqualTo(3);
-            assertThat(with.all("ha_breaker_state", "peer=n3")).hasSize(6);
+            assertThat(with.all("ha_breaker_state", "peer=n3")).hasSize(4);
             assertThat(with.sum("ha_breaker_state", "peer=n3", "state=up")).isOne();
             assertThat(with.has("ha_link_pending", "peer=n3")).isTrue();
         });

@@ -207,10 +207,6 @@ public final class HaReporter {
         statistics.nodes().forEach((id, node) -> componentsByNode.put(id, node.components()));
         componentsByNode.put(self.id(), ownComponents());
         List<VisibleMark> findings = engine.marks().findings();
-        List<String> forcedOpen = view.members().stream()
-                .filter(node -> health.withoutForcedOpen(List.of(node)).isEmpty())
-                .map(Node::id)
-                .toList();
         return new StatusInput(
                 clock.instant(),
                 self,
@@ -223,7 +219,7 @@ public final class HaReporter {
                 groups,
                 departed,
                 coordination.status(),
-                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings, forcedOpen),
+                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings),
                 engine.components().standbyStatus(),
                 FailingMasterTask.findAll(view, engine.tasks()),
                 componentsByNode,

@@ -39,7 +39,7 @@ public record HaOverview(
     public record MemberOverview(String id, Role role, String state, HealthOverview health) {}
 
     /** A member's health without the reason, which may quote an error. */
-    public record HealthOverview(String status) {}
+    public record HealthOverview(HaReport.HealthStatus status) {}
 
     public static HaOverview of(HaReport report) {
         HaReport.OwnNode node = report.node();

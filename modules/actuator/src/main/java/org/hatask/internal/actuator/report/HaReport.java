@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.HistoryEntry;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
+import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.SickTask;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
@@ -394,12 +395,42 @@ public record HaReport(
     /**
      * The health of a member according to this node.
      *
-     * @param status {@code UP}, {@code UNREACHABLE}, {@code SICK}, {@code SUSPECT}, {@code PROBING}, {@code RAMPING},
-     *     {@code OVERLOADED}, {@code STARTING}, {@code UNFIT} or {@code FAILING}
      * @param reason why the member is not up, or null
      * @param since the start of this status, by this node's clock
      */
-    public record HealthInfo(String status, @Nullable String reason, Instant since) {}
+    public record HealthInfo(HealthStatus status, @Nullable String reason, Instant since) {}
+
+    /**
+     * The health of a member in one word: a state of its circuit breaker, a mark or an overload. If several apply, the first constant
+     * is shown. The package {@code health} defines the terms.
+     */
+    public enum HealthStatus {
+        UNREACHABLE,
+        SICK,
+        PROBING,
+        UNFIT,
+        STARTING,
+        FAILING,
+        OVERLOADED,
+        UP;
+
+        static HealthStatus of(BreakerStatus status) {
+            return switch (status) {
+                case UNREACHABLE -> UNREACHABLE;
+                case SICK -> SICK;
+                case PROBING -> PROBING;
+                case UP -> UP;
+            };
+        }
+
+        static HealthStatus of(VisibleMark.Kind mark) {
+            return switch (mark) {
+                case UNFIT -> UNFIT;
+                case STARTING -> STARTING;
+                case FAILING -> FAILING;
+            };
+        }
+    }
 
     /**
      * The cluster-wide results of failure detection.
@@ -408,10 +439,8 @@ public record HaReport(
      * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
      *     the nodes
      * @param findings the nodes that are starting or unfit, or that keep failing a task
-     * @param forcedOpen the ids of the nodes whose circuit breaker an operator has forced open on this node
      */
-    public record FailureDetectionInfo(
-            boolean panic, List<SickTask> sickTasks, List<VisibleMark> findings, List<String> forcedOpen) {}
+    public record FailureDetectionInfo(boolean panic, List<SickTask> sickTasks, List<VisibleMark> findings) {}
 
     /**
      * The load of a node.

@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.hatask.Role;
+import org.hatask.internal.actuator.report.HaReport.HealthInfo;
+import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskRegistry;
@@ -120,19 +122,20 @@ public record MemberReporter(Supplier<TaskRegistry> registry, LinkTransport tran
                         report.heapMax() < 0 ? null : report.heapMax());
     }
 
-    private HaReport.HealthInfo health(Node node, List<VisibleMark> findings) {
+    private HealthInfo health(Node node, List<VisibleMark> findings) {
         NodeCondition condition = health.condition(node);
-        boolean getsCalls = condition.status() == BreakerStatus.UP || condition.status() == BreakerStatus.RAMPING;
-        NodeCondition overload = getsCalls ? health.overload(node) : null;
-        return findings.stream()
-                .filter(finding -> getsCalls && finding.node().equals(node.id()))
-                .findFirst()
-                .map(finding -> new HaReport.HealthInfo(finding.kind().name(), finding.reason(), finding.since()))
-                .orElse(
-                        overload != null
-                                ? new HaReport.HealthInfo("OVERLOADED", overload.reason(), overload.since())
-                                : new HaReport.HealthInfo(
-                                        condition.status().name(), condition.reason(), condition.since()));
+        if (condition.status() == BreakerStatus.UP) {
+            for (VisibleMark mark : findings) {
+                if (mark.node().equals(node.id())) {
+                    return new HealthInfo(HealthStatus.of(mark.kind()), mark.reason(), mark.since());
+                }
+            }
+            NodeCondition overload = health.overload(node);
+            if (overload != null) {
+                return new HealthInfo(HealthStatus.OVERLOADED, overload.reason(), overload.since());
+            }
+        }
+        return new HealthInfo(HealthStatus.of(condition.status()), condition.reason(), condition.since());
     }
 
     private @Nullable List<String> tasksMissingOnThisNode(Node node) {

@@ -80,10 +80,6 @@ final class MasterCheck implements Check {
         if (input.isUnreachable(node)) {
             return unreachable(input, node, "is master", noMasterRemedy(input));
         }
-        if (input.isForcedOpen(node)) {
-            return critical(
-                    Runbook.NODE_SICK, node.id(), "is master and gets no calls", null, "Close its circuit breaker");
-        }
         return node.acceptsTasks()
                 ? null
                 : critical(

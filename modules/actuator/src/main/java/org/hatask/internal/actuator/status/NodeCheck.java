@@ -76,15 +76,11 @@ final class NodeCheck implements Check {
         String text = "is " + health.status() + (health.reason() == null ? "" : ": " + health.reason());
         input.failureDetection().findings().stream()
                 .filter(mark -> mark.node().equals(node.id()) && mark.kind() != VisibleMark.Kind.STARTING)
-                // A stuck task is reported below.
-                .filter(mark -> !health.status().equals("SUSPECT")
-                        || mark.kind() != VisibleMark.Kind.UNFIT
-                        || input.isMaster(node))
                 .forEach(mark -> found.add(marked(mark, input.manualElection() && input.isMaster(node))));
         switch (health.status()) {
-            case "UP", "RAMPING", "STARTING", "UNFIT", "FAILING" -> {}
-            case "OVERLOADED" -> found.add(info(Runbook.NODE_OVERLOADED, node.id(), text, health.since()));
-            case "UNREACHABLE" -> {
+            case UP, STARTING, UNFIT, FAILING -> {}
+            case OVERLOADED -> found.add(info(Runbook.NODE_OVERLOADED, node.id(), text, health.since()));
+            case UNREACHABLE -> {
                 if (isUnreachableWorker(input, node)) {
                     LinkProblem link = input.linkProblem(node);
                     found.add(warning(
@@ -96,7 +92,7 @@ final class NodeCheck implements Check {
                             .causedBy(causeOf(link)));
                 }
             }
-            default ->
+            case SICK, PROBING ->
                 found.add(warning(
                         Runbook.NODE_SICK, node.id(), text, health.since(), "Check the node's log, load and heap"));
         }
@@ -104,7 +100,9 @@ final class NodeCheck implements Check {
 
     /** {@link MasterCheck} reports the unreachable masters. */
     private static boolean isUnreachableWorker(StatusInput input, HaReport.MemberInfo node) {
-        return node.health().status().equals("UNREACHABLE") && !input.isMaster(node) && !input.blocksGroups(node);
+        return node.health().status() == HaReport.HealthStatus.UNREACHABLE
+                && !input.isMaster(node)
+                && !input.blocksGroups(node);
     }
 
     private static Cause causeOf(@Nullable LinkProblem link) {

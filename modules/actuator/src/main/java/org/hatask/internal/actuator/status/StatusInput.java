@@ -96,12 +96,8 @@ public record StatusInput(
         return node.acceptsTasks() && node.state().equals("UP") && !isUnreachable(node);
     }
 
-    boolean isForcedOpen(HaReport.MemberInfo node) {
-        return failureDetection.forcedOpen().contains(node.id());
-    }
-
     boolean isUnreachable(HaReport.MemberInfo node) {
-        return node.health().status().equals("UNREACHABLE")
+        return node.health().status() == HaReport.HealthStatus.UNREACHABLE
                 && linkProblems.stream()
                         .noneMatch(problem ->
                                 problem.onlyOwnCalls() && problem.nodeId().equals(node.id()));
@@ -153,7 +149,7 @@ public record StatusInput(
     }
 
     boolean hasNodeForCalls(Role role) {
-        return members.stream().anyMatch(node -> isAvailable(node) && !isForcedOpen(node) && hasRole(node, role));
+        return members.stream().anyMatch(node -> isAvailable(node) && hasRole(node, role));
     }
 
     /** A node claims stored tasks from the store, so reachability does not matter. */

@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.StatusLevel;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
@@ -39,8 +40,9 @@ class StatusEvaluatorTest {
     private static final Instant NOON = Instant.parse("2026-11-29T12:00:00Z");
     private static final URI ADDRESS = URI.create("http://n1");
     private static final HaReport.OwnNode SELF = new HaReport.OwnNode("n1", "a", Role.MASTER, "UP", ADDRESS, NOON, 0);
-    private static final HaReport.HealthInfo HEALTHY = new HaReport.HealthInfo("UP", null, NOON);
-    private static final HaReport.HealthInfo LOST = new HaReport.HealthInfo("UNREACHABLE", "connection refused", NOON);
+    private static final HaReport.HealthInfo HEALTHY = new HaReport.HealthInfo(HealthStatus.UP, null, NOON);
+    private static final HaReport.HealthInfo LOST =
+            new HaReport.HealthInfo(HealthStatus.UNREACHABLE, "connection refused", NOON);
 
     private HaReport.MasterInfo master = new HaReport.MasterInfo("n1", "a", 3, NOON, "first master");
     private HaReport.Masterless masterless;
@@ -53,7 +55,7 @@ class StatusEvaluatorTest {
     private List<HaReport.GroupInfo> groups = List.of();
     private List<HaReport.DepartureInfo> departed = List.of();
     private HaReport.FailureDetectionInfo failureDetection =
-            new HaReport.FailureDetectionInfo(false, List.of(), List.of(), List.of());
+            new HaReport.FailureDetectionInfo(false, List.of(), List.of());
     private String connection = "CONNECTED";
     private String connectString = "zk:2181";
     private DurableStatus durable = new DurableStatus(
@@ -209,7 +211,7 @@ class StatusEvaluatorTest {
     void allIsWellWithAMasterAndHealthyMembers() {
         assertThat(evaluate(
                         member("n1", "a", "UP", HEALTHY),
-                        member("n2", "b", "UP", new HaReport.HealthInfo("RAMPING", "back", NOON))))
+                        member("n2", "b", "UP", new HaReport.HealthInfo(HealthStatus.STARTING, "not ready", NOON))))
                 .isEqualTo(new HaReport.ClusterStatus(
                         StatusLevel.OK,
                         null,
@@ -452,7 +454,7 @@ class StatusEvaluatorTest {
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
         failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)), List.of(), List.of());
+                true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)), List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 
@@ -531,12 +533,10 @@ class StatusEvaluatorTest {
         storedRoles = Set.of(Role.WORKER, Role.ANY);
         missingLabels = new MissingLabels(Map.of("render", Set.of("gpu"), "scan", Set.of("eu")), Map.of());
         failureDetection = new HaReport.FailureDetectionInfo(
-                true,
-                List.of(),
-                List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)),
-                List.of());
+                true, List.of(), List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)));
 
-        List<Finding> findings = status(member("n1", "a", "DRAINED", new HaReport.HealthInfo("SICK", "slow", NOON)))
+        List<Finding> findings = status(
+                        member("n1", "a", "DRAINED", new HaReport.HealthInfo(HealthStatus.SICK, "slow", NOON)))
                 .findings();
 
         assertThat(findings.stream().collect(Collectors.groupingBy(Finding::runbook, Collectors.counting())))

@@ -126,8 +126,6 @@ public final class FrameCodec {
                     .putBlock(encodeName(task.taskId(), MAX_NAME, "task id"))
                     .putLong(task.runningMillis());
         }
-        String suspect = report.suspect();
-        out.putByte(suspect == null ? 0 : 1).putBlock(encodeText(suspect == null ? "" : suspect));
         out.putShort(report.overdue().size());
         for (OverdueTask entry : report.overdue()) {
             out.putBlock(encodeName(entry.task(), MAX_NAME, "task name"))
@@ -261,8 +259,6 @@ public final class FrameCodec {
         while (running.size() < runningCount) {
             running.add(new NodeReport.RunningTask(readString(in, MAX_NAME), readString(in, MAX_NAME), in.getLong()));
         }
-        boolean isSuspect = readBoolean(in);
-        String reason = readString(in, MAX_TEXT);
         List<OverdueTask> overdue = new ArrayList<>();
         int overdueCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overdue tasks");
         while (overdue.size() < overdueCount) {
@@ -278,9 +274,8 @@ public final class FrameCodec {
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
         // Skip the fields that a later version may append.
         in.position(in.limit());
-        String suspect = isSuspect ? reason : null;
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, suspect, overdue, overloaded, epoch),
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, epoch),
                 timestamps);
     }
 

@@ -4,7 +4,6 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
 import org.hatask.internal.health.OverdueTask;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The status that a node sends with every heartbeat.
@@ -15,7 +14,6 @@ import org.jspecify.annotations.Nullable;
  * @param heapMax the maximum heap in bytes
  * @param inFlight the number of running and queued attempts
  * @param running the running attempts, truncated to {@value #MAX_RUNNING}
- * @param suspect the reason why the node is suspect, which means that a task is stuck there, or null
  * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
  * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
  *     {@value #MAX_RUNNING}
@@ -29,7 +27,6 @@ public record NodeReport(
         long heapMax,
         int inFlight,
         List<RunningTask> running,
-        @Nullable String suspect,
         List<OverdueTask> overdue,
         List<String> overloaded,
         long epoch) {
@@ -55,8 +52,7 @@ public record NodeReport(
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
     /** Creates a report with the current uptime, load and heap usage of this JVM, and without overloaded tasks or an epoch. */
-    public static NodeReport capture(
-            int inFlight, List<RunningTask> running, @Nullable String suspect, List<OverdueTask> overdue) {
+    public static NodeReport capture(int inFlight, List<RunningTask> running, List<OverdueTask> overdue) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         return new NodeReport(
                 ManagementFactory.getRuntimeMXBean().getUptime(),
@@ -65,7 +61,6 @@ public record NodeReport(
                 heap.getMax(),
                 inFlight,
                 running,
-                suspect,
                 overdue,
                 List.of(),
                 UNKNOWN_EPOCH);
@@ -73,11 +68,10 @@ public record NodeReport(
 
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
-        return new NodeReport(
-                uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, overloaded, newEpoch);
+        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, newEpoch);
     }
 
     public NodeReport withOverloaded(List<String> tasks) {
-        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, suspect, overdue, tasks, epoch);
+        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, tasks, epoch);
     }
 }

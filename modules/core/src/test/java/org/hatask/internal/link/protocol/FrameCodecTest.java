@@ -41,7 +41,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), null, List.of(), List.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), -1),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -51,7 +51,6 @@ class FrameCodecTest {
                                 3,
                                 4,
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
-                                "täsk a is stuck",
                                 List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
                                 List.of("a", "ü"),
                                 7),
@@ -160,7 +159,7 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), null, List.of(), List.of(), 8),
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), 8),
                 new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 
