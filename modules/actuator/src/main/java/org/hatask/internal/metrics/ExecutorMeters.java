@@ -2,6 +2,7 @@ package org.hatask.internal.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.NodeHealth;
@@ -21,6 +22,16 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
         Meters<StuckTaskWatchdog> watchdog = new Meters<>(registry, engine.watchdog());
         Meters<NodeHealth> health = new Meters<>(registry, engine.health());
         Meters<RetryBudget> budget = new Meters<>(registry, engine.retryBudget());
+        Meters<Dispatcher> dispatcher = new Meters<>(registry, engine.dispatcher());
+        engine.whenTasksAreKnown(tasks -> tasks.all().stream()
+                .filter(task -> !task.isDurable())
+                .forEach(task -> dispatcher
+                        .withTag("task", task.name())
+                        .withTag("role", Meters.tag(task.placement().role()))
+                        .gauge(
+                                "ha.task.waiting",
+                                "Calls of this node that wait for a node or for a free slot",
+                                source -> source.waitingCalls(task))));
         executor.gauge(
                 "ha.executor.in.flight", "Attempts that are running or queued on this node", TaskExecutor::inFlight);
         executor.gauge("ha.executor.queued", "Attempts that wait for a thread", TaskExecutor::queued);

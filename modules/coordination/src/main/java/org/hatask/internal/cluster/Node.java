@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param startedAt when the process started, on the node's own clock
  * @param tasks the node's tasks, see {@link NodeTasks}; null if the record has no list, in which case only a call reveals whether the node
  *     has a task
+ * @param slots for each task whose calls wait at their caller, how many calls the node runs at once
  * @param version the version of the application, or null; decides which node's schedule settings apply
  * @param links the directions in which the node uses links
  * @param linkUri the address of the node's link port, with the scheme {@code tcp} or {@code tls}; null if the node has no such port
@@ -50,6 +51,7 @@ public record Node(
         @Nullable String zone,
         Instant startedAt,
         @Nullable Map<String, Integer> tasks,
+        Map<String, Integer> slots,
         @Nullable String version,
         NodeLinks links,
         @Nullable URI linkUri,
@@ -74,6 +76,7 @@ public record Node(
         // Sorted, so that equal nodes serialize to equal bytes.
         labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
+        slots = slots == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(slots));
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -127,12 +130,22 @@ public record Node(
         return tasks == null || tasks.containsKey(taskName);
     }
 
+    /** Returns how many direct calls of the task the node runs at once, or 0 if callers send the node any number of calls. */
+    public int slotsOf(String taskName) {
+        Integer count = slots.get(taskName);
+        return count == null ? 0 : count;
+    }
+
     public Node withState(NodeState newState) {
         return with(copy -> copy.state = newState);
     }
 
     public Node withTasks(@Nullable Map<String, Integer> newTasks) {
         return with(copy -> copy.tasks = newTasks);
+    }
+
+    public Node withSlots(Map<String, Integer> newSlots) {
+        return with(copy -> copy.slots = newSlots);
     }
 
     public Node withLinks(NodeLinks newLinks) {
@@ -185,6 +198,7 @@ public record Node(
                 zone,
                 startedAt,
                 copy.tasks,
+                copy.slots,
                 version,
                 copy.links,
                 copy.linkUri,
@@ -201,6 +215,7 @@ public record Node(
     private final class Copy {
         private NodeState state = state();
         private @Nullable Map<String, Integer> tasks = tasks();
+        private Map<String, Integer> slots = slots();
         private NodeLinks links = links();
         private @Nullable URI linkUri = linkUri();
         private Set<String> labels = labels();

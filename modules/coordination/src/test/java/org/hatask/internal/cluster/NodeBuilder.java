@@ -3,6 +3,7 @@ package org.hatask.internal.cluster;
 import java.net.URI;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +81,7 @@ public final class NodeBuilder {
                 zone,
                 startedAt,
                 null,
+                Map.of(),
                 version,
                 NodeLinks.BOTH,
                 null,

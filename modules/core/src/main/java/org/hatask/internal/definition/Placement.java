@@ -34,6 +34,16 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         return role == Role.ANY || role == Role.WORKER;
     }
 
+    /** Returns whether a call may go to any node with the role, and so to the one that has a free slot. */
+    public boolean takesAnyNode() {
+        return hasChoiceOfNodes() && !followsKey();
+    }
+
+    /** Returns whether the hash of a key chooses among the nodes with the role. */
+    public boolean followsKey() {
+        return hasChoiceOfNodes() && balance.strategy() == Balance.CONSISTENT_HASH;
+    }
+
     /**
      * Returns a text that states which master executes this task, and on which all nodes must agree; see {@link
      * Placements#placement}.

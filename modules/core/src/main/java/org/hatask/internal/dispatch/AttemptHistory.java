@@ -1,5 +1,6 @@
 package org.hatask.internal.dispatch;
 
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -43,6 +44,11 @@ final class AttemptHistory {
     /** Returns whether an attempt on the node has failed or has an unknown outcome. */
     boolean hasTried(Node node) {
         return nodes.contains(node.incarnation());
+    }
+
+    /** Returns the incarnations of the tried nodes. */
+    Set<String> triedNodes() {
+        return Collections.unmodifiableSet(nodes);
     }
 
     List<Node> untried(List<Node> among) {

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param key the argument that selects the node or the partition, as text, or null if the task has no key
  * @param keys the keys that determine the order of the call
  * @param depth how many tasks enclose the call
+ * @param callerThread the id of the thread that has made the call
  * @param callerRemaining the remaining time of the calling task, or null if the caller is not a task
  */
 record Call(
@@ -32,6 +33,7 @@ record Call(
         @Nullable String key,
         CallKeys keys,
         int depth,
+        long callerThread,
         @Nullable Duration callerRemaining) {
 
     /** Returns whether a task has made the call. */
@@ -65,7 +67,8 @@ record Call(
                 callerContext,
                 Trace.NONE,
                 depth,
-                keys);
+                keys,
+                null);
     }
 
     /** Returns the start of a message about the call. */

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param budget limits the number of retries
  * @param keyQueues orders this node's calls of ordered tasks
  * @param keyWaitLimit limits the wait in {@code keyQueues}
+ * @param callQueues keeps calls at this node until a node has a free slot
  */
 record CallEnvironment(
         Supplier<ClusterView> view,
@@ -45,4 +46,5 @@ record CallEnvironment(
         LongSupplier nanoTime,
         RetryBudget budget,
         KeyQueues keyQueues,
-        WaitLimit keyWaitLimit) {}
+        WaitLimit keyWaitLimit,
+        CallQueues callQueues) {}

@@ -12,13 +12,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports the attempts and the end of one {@link Execution} to the circuit breakers, the {@link Verdict},
- * {@link MissingMasters} and the observers. Not thread-safe.
+ * {@link MissingMasters}, the {@link CallQueue} and the observers. Not thread-safe.
  */
 final class CallReporter {
 
     /** The attempt in progress, with the objects that must be notified of its outcome. */
     record RunningAttempt(
-            Attempt attempt, NodeHealthGate.AttemptPermit permit, AttemptObserver observer, long sinceNanos) {}
+            Attempt attempt,
+            NodeHealthGate.AttemptPermit permit,
+            CallQueue.@Nullable Place place,
+            AttemptObserver observer,
+            long sinceNanos) {
+
+        private void freePlace(Outcome outcome, long now) {
+            if (place != null) {
+                place.finish(outcome, now);
+            }
+        }
+    }
 
     private enum End {
         UNREPORTED,
@@ -41,11 +52,12 @@ final class CallReporter {
     }
 
     /** Reports the start of an attempt, and returns the action that sends the attempt. */
-    Action.SendAttempt startAttempt(NodeSelector.Selection selection, Attempt attempt, Node self, long now) {
+    Action.SendAttempt startAttempt(
+            NodeSelector.Selection selection, CallQueue.@Nullable Place place, Attempt attempt, Node self, long now) {
         Node node = selection.node();
         AttemptObserver attemptObserver = observer.attemptStarted(node, attempt, node.isSameProcessAs(self));
-        Attempt traced = attempt.withTrace(attemptObserver.trace());
-        running = new RunningAttempt(traced, selection.permit(), attemptObserver, now);
+        Attempt traced = attempt.observedBy(attemptObserver.trace(), place);
+        running = new RunningAttempt(traced, selection.permit(), place, attemptObserver, now);
         return new Action.SendAttempt(node, traced);
     }
 
@@ -60,6 +72,8 @@ final class CallReporter {
             running = null;
             finished.permit().complete(outcome, now);
             environment.verdict().recordCall(node, call.task(), outcome, now - finished.sinceNanos());
+            // After the health is updated, so that the next call avoids a node that this outcome has excluded.
+            finished.freePlace(outcome, now);
             environment.missingMasters().onOutcome(finished.attempt(), outcome);
             finished.observer().finished(outcome, now - finished.sinceNanos());
         }
@@ -71,6 +85,7 @@ final class CallReporter {
         if (abandoned != null) {
             running = null;
             abandoned.permit().abandon();
+            abandoned.freePlace(new Outcome.Cancelled(), now);
             abandoned.observer().finished(new Outcome.Cancelled(), now - abandoned.sinceNanos());
         }
     }

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -76,7 +77,12 @@ public final class Dispatcher implements AutoCloseable {
     private final String idPrefix;
 
     private final AtomicLong lastId = new AtomicLong();
-    private final CompletableFuture<Void> stopped = new CompletableFuture<>();
+
+    /** The futures that end the current waits of calls. */
+    private final Set<CompletableFuture<?>> waits = ConcurrentHashMap.newKeySet();
+
+    private volatile boolean stopped;
+
     /**
      * When a member was last seen stopping, or null. Calls then wait longer for a node, because the member may be
      * restarting.
@@ -136,13 +142,15 @@ public final class Dispatcher implements AutoCloseable {
         });
         LabelledNodeWatch labelledNodes = new LabelledNodeWatch(electionWait, System::nanoTime);
         cluster.addListener((before, after) -> labelledNodes.update(after));
+        CallQueues queues = new CallQueues(verdict.breakers(), System::nanoTime);
+        cluster.addListener((before, after) -> queues.forgetDepartedNodes(after));
         this.environment = new CallEnvironment(
                 cluster::view,
                 chooser,
                 verdict,
                 manualPromotion ? MasterWaitPolicy.manual(hasTerminated) : MasterWaitPolicy.ELECTED,
                 new MissingMasters(electionWait),
-                stopped::isDone,
+                () -> stopped,
                 electionWait,
                 () -> lastMemberStopNanos,
                 labelledNodes::expectsNode,
@@ -150,7 +158,8 @@ public final class Dispatcher implements AutoCloseable {
                 System::nanoTime,
                 budget,
                 new KeyQueues(executor.queueCapacity()),
-                new WaitLimit());
+                new WaitLimit(),
+                queues);
     }
 
     /**
@@ -221,7 +230,7 @@ public final class Dispatcher implements AutoCloseable {
         while (view.members().isEmpty()
                 && view.self().state() != NodeState.DRAINING
                 && until - System.nanoTime() > 0
-                && !stopped.isDone()) {
+                && !stopped) {
             await(task, new Action.Wait(view.changed(), Duration.ofNanos(until - System.nanoTime()), null));
             view = cluster.view();
         }
@@ -354,14 +363,22 @@ public final class Dispatcher implements AutoCloseable {
 
     /**
      * Returns a future that completes when the wait is over: on the action's wake signal, when this node stops, or when
-     * the time is up. The future must complete in every case, because only then does {@code anyOf} remove its callbacks
-     * from the first two signals, which may live for a long time.
+     * the time is up. The future must complete in every case, because only then does {@code anyOf} remove its callback
+     * from the wake signal, which may live for a long time.
      */
+    @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     private CompletableFuture<?> wakeUp(TaskCallState state, Action.Wait wait) {
         CompletableFuture<Void> timer = Timeouts.completeAfter(
                 new CompletableFuture<>(), null, wait.atMost().toNanos());
-        CompletableFuture<?> wakeUp = CompletableFuture.anyOf(wait.wake(), stopped, timer);
-        wakeUp.thenRun(() -> timer.complete(null)); // Frees the timer's entry.
+        CompletableFuture<?> wakeUp = CompletableFuture.anyOf(wait.wake(), timer);
+        waits.add(wakeUp);
+        wakeUp.thenRun(() -> {
+            timer.complete(null); // Frees the timer's entry.
+            waits.remove(wakeUp);
+        });
+        if (stopped) {
+            timer.complete(null);
+        }
         if (wait.obstacle() != null) {
             state.statistics().recordBlocked(wait.obstacle(), wakeUp);
         }
@@ -402,17 +419,26 @@ public final class Dispatcher implements AutoCloseable {
         /** The pending attempt or query, which is cancelled together with the call. */
         private volatile @Nullable CompletableFuture<Outcome> pendingOutcome;
 
+        /** The latest wait, which a cancellation ends. */
+        private volatile @Nullable CompletableFuture<?> pendingWait;
+
         AsyncCall(TaskCallState state, ValueCopier.ArgumentSnapshot arguments, Execution execution, int depth) {
             this.state = state;
             this.arguments = arguments;
             this.execution = execution;
             this.depth = depth;
+            result.whenComplete((value, error) -> cancelIfCancelled());
         }
 
+        /** Must also follow each change of the pending futures, because the call may have been cancelled before that change. */
         private void cancelIfCancelled() {
-            CompletableFuture<Outcome> current = pendingOutcome;
-            if (current != null && result.isCancelled()) {
-                current.cancel(true);
+            CompletableFuture<Outcome> outcome = pendingOutcome;
+            if (outcome != null && result.isCancelled()) {
+                outcome.cancel(true);
+            }
+            CompletableFuture<?> wait = pendingWait;
+            if (wait != null && result.isDone()) {
+                wait.complete(null);
             }
         }
 
@@ -449,7 +475,10 @@ public final class Dispatcher implements AutoCloseable {
             if (action instanceof Action.NodeRequest request) {
                 return awaitOutcome(request, start(request, arguments));
             } else if (action instanceof Action.Wait wait) {
-                wakeUp(state, wait).whenCompleteAsync((done, error) -> advance(), this::resume);
+                CompletableFuture<?> wakeUp = wakeUp(state, wait);
+                pendingWait = wakeUp;
+                cancelIfCancelled();
+                wakeUp.whenCompleteAsync((done, error) -> advance(), this::resume);
             } else if (action instanceof Action.Return finished) {
                 record(state, false, execution);
                 result.complete(finished.value());
@@ -470,13 +499,8 @@ public final class Dispatcher implements AutoCloseable {
                 execution.onOutcome(request.node(), normalize(request, known));
                 return true;
             }
-            boolean isFirstWait = pendingOutcome == null;
             pendingOutcome = pending;
-            if (isFirstWait) {
-                result.whenComplete((value, error) -> cancelIfCancelled());
-            } else {
-                cancelIfCancelled(); // The call may have been cancelled before pendingOutcome was set.
-            }
+            cancelIfCancelled();
             Attempt attempt = request.attempt();
             Timeouts.completeAfter(pending.copy(), timeoutOutcome(attempt), attempt.deadlineNanos() - System.nanoTime())
                     .whenCompleteAsync((outcome, error) -> onOutcome(request, pending, outcome, error), this::resume);
@@ -526,6 +550,7 @@ public final class Dispatcher implements AutoCloseable {
                 task.placement().balance().key(arguments),
                 CallKeys.ofNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 depth,
+                Thread.currentThread().getId(),
                 callerRemaining);
     }
 
@@ -559,6 +584,11 @@ public final class Dispatcher implements AutoCloseable {
         return totals;
     }
 
+    /** Returns how many of this node's calls of the task wait for a node or for a free slot. */
+    public int waitingCalls(TaskDefinition task) {
+        return stateOf(task).statistics().waitingCalls();
+    }
+
     /** Returns the statistics of the task's calls from this node. */
     public TaskStatistics.Snapshot statistics(TaskDefinition task) {
         return stateOf(task).statistics().snapshot(environment.nanoTime().getAsLong());
@@ -572,6 +602,7 @@ public final class Dispatcher implements AutoCloseable {
     /** Fails the calls that are still waiting for a node, because this node has left the cluster. */
     @Override
     public void close() {
-        stopped.complete(null);
+        stopped = true;
+        waits.forEach(wait -> wait.complete(null));
     }
 }

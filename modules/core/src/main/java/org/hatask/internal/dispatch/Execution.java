@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <ol>
  *   <li>An ordered call waits for its {@link KeyTurn}.
- *   <li>A {@link NodeSearch} offers the attempt to the nodes of the {@link Target}, until one node accepts it.
+ *   <li>A {@link NodeSearch} offers the attempt to the nodes of the {@link Target}, until one node accepts it. Meanwhile the
+ *       call may wait in a {@link CallQueue} for a free slot.
  *   <li>If only the connection breaks, an {@link OutcomeQuery} asks the node for the outcome.
  *   <li>A success or a cancellation finishes the call. Otherwise, the {@link RetryRules} decide whether another search follows.
  * </ol>
@@ -225,7 +226,7 @@ final class Execution {
     /** Ends the call because the caller has stopped waiting. Has no effect on a finished call. */
     void abandon() {
         if (finalAction == null) {
-            leaveKeyQueue();
+            leaveQueues();
             readClock();
             reporter.abandonAttempt(now);
             reporter.finishCall(CallResult.CANCELLED, null, tookNanos());
@@ -244,13 +245,14 @@ final class Execution {
     }
 
     private Action end(Action lastAction, CallResult result) {
-        leaveKeyQueue();
+        leaveQueues();
         finalAction = lastAction;
         reporter.finishCall(result, lastAction instanceof Action.Throw failure ? failure.error() : null, tookNanos());
         return lastAction;
     }
 
-    private void leaveKeyQueue() {
+    private void leaveQueues() {
+        search.close();
         if (turn != null) {
             turn.leave();
         }

@@ -17,12 +17,14 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Searches for a node that accepts one attempt, and decides how long the call waits for such a node. A <em>round</em> offers the attempt to
- * each node once. A pause or a change of the cluster separates the rounds. Each attempt has its own instance. Not thread-safe.
+ * each node once. A pause or a change of the cluster separates the rounds. If the nodes publish slots for the task, the attempt also
+ * needs a place, for which it waits in the {@link CallQueue}. Each attempt has its own instance. Not thread-safe.
  */
 final class NodeSearch {
 
@@ -37,6 +39,7 @@ final class NodeSearch {
     private final NodeSelector selector;
     private final CallEnvironment environment;
     private final Window window;
+    private final CallQueue.Ticket ticket;
 
     private int rounds;
     private @Nullable ClusterView lastRoundView;
@@ -66,6 +69,7 @@ final class NodeSearch {
         this.selector = selector;
         this.environment = environment;
         this.window = window;
+        this.ticket = environment.callQueues().of(call).newTicket(call.callerThread(), window.start());
         this.lastOfferNanos = window.start();
         this.withoutNodeSince = window.start();
     }
@@ -74,10 +78,19 @@ final class NodeSearch {
         return window;
     }
 
+    /** Ends the search, so that the calls behind this one continue. */
+    void close() {
+        ticket.leave();
+    }
+
     /** Returns the action that sends the attempt with this number, a wait, or the final action if no node will accept the attempt. */
     Action next(int number, CallReporter reporter, long now) {
         if (window.start() - now > 0) {
             return new Action.Wait(new CompletableFuture<>(), Duration.ofNanos(window.start() - now), null);
+        }
+        boolean inTime = window.deadline() - now > 0;
+        if (!ticket.hasTurn(selector.avoidedNodes(), now) && inTime) {
+            return waitInQueue(Duration.ofNanos(window.deadline() - now), now);
         }
         ClusterView view = environment.view().get();
         Action finalAction = target.finalAction(view, selector.hasIncapableNode() ? lastObstacle : null);
@@ -91,13 +104,17 @@ final class NodeSearch {
         }
         List<Node> availableNodes = selector.remainingInRound(capableNodes, window.deadline(), now);
         if (!availableNodes.isEmpty()) {
-            boolean inTime = window.deadline() - now > 0;
             Attempt attempt = call.attempt(view, number, window.deadline());
-            NodeSelector.Selection selection =
-                    inTime ? selector.select(availableNodes, capableNodes, attempt, now) : null;
-            if (selection != null) {
-                lastOfferNanos = now;
-                return reporter.startAttempt(selection, attempt, view.self(), now);
+            Action action = null;
+            if (hasSlots(capableNodes) && (inTime || ticket.hasWaited())) {
+                action = offerToFreeSlot(selector.preferred(availableNodes), capableNodes, attempt, reporter, now);
+            } else if (inTime) {
+                NodeSelector.Selection selection =
+                        selector.select(selector.preferred(availableNodes), false, capableNodes, attempt, now);
+                action = selection == null ? null : send(selection, null, attempt, reporter, now);
+            }
+            if (action != null) {
+                return action;
             }
             if (lastObstacle == null) {
                 lastObstacle =
@@ -107,13 +124,75 @@ final class NodeSearch {
         return waitForNode(view, capableNodes, now);
     }
 
+    /** One node without slots would take all calls that the others have no room for, so then only the strategy chooses. */
+    private boolean hasSlots(List<Node> capableNodes) {
+        TaskDefinition task = call.task();
+        return task.placement().takesAnyNode() && capableNodes.stream().allMatch(node -> node.slotsOf(task.name()) > 0);
+    }
+
+    /** Sends the attempt to a preferred node with room, or waits for one. Returns null if the load balancer rejects all nodes. */
+    private @Nullable Action offerToFreeSlot(
+            List<Node> preferredNodes, List<Node> capableNodes, Attempt attempt, CallReporter reporter, long now) {
+        List<Node> inTime = ticket.inTime(preferredNodes, window.deadline(), now);
+        if (inTime.isEmpty()) {
+            return call.rejected(
+                    call.label() + " was not executed: after a wait of " + waitedText(now)
+                            + " for a free slot, the call had too little time left to finish. Make fewer calls, add nodes, or raise the task's timeout or its slots.");
+        }
+        List<Node> withRoom = ticket.withRoom(inTime, selector.recentlyLeftNodes(now), now);
+        boolean othersAreFull = withRoom.size() < preferredNodes.size();
+        NodeSelector.Selection selection = selector.select(withRoom, othersAreFull, capableNodes, attempt, now);
+        if (selection != null) {
+            CallQueue.Place place = ticket.tryOccupy(selection.node(), selector.usableNodes(), now);
+            if (place == null) {
+                selection.permit().abandon();
+                return offerToFreeSlot(preferredNodes, capableNodes, attempt, reporter, now);
+            }
+            selection.permit().follow(place);
+            return send(selection, place, attempt, reporter, now);
+        }
+        if (!othersAreFull) {
+            return null;
+        }
+        if (preferredNodes.stream().anyMatch(environment.verdict()::isReachable)) {
+            ticket.recordAllFull(now);
+        }
+        selector.startRound();
+        return waitInQueue(Durations.min(CallQueue.POLL_INTERVAL, Duration.ofNanos(window.deadline() - now)), now);
+    }
+
+    private Action send(
+            NodeSelector.Selection selection,
+            CallQueue.@Nullable Place place,
+            Attempt attempt,
+            CallReporter reporter,
+            long now) {
+        ticket.leave();
+        lastOfferNanos = now;
+        return reporter.startAttempt(
+                selection, place, attempt, environment.view().get().self(), now);
+    }
+
+    private Action waitInQueue(Duration atMost, long now) {
+        Action.Obstacle obstacle = new Action.Obstacle(window.start(), () -> "no node has a free slot for the task");
+        return new Action.Wait(ticket.await(selector.avoidedNodes(), now), atMost, obstacle);
+    }
+
+    private String waitedText(long now) {
+        return Durations.format(Duration.ofNanos(now - window.waitingSince()));
+    }
+
     void onNotSent(Node node, Outcome.NotSent notSent) {
         selector.skip(node);
         lastObstacle = "node " + node.id() + ": " + notSent.reason();
     }
 
     void onRefusal(Node node, Outcome.Refused refused, long now) {
-        selector.onRefusal(node, refused, now);
+        if (refused.refusal() == Refusal.HANDED_BACK) {
+            selector.onHandBack(node, now - window.start(), now);
+        } else {
+            selector.onRefusal(node, refused, now);
+        }
         lastObstacle = refused.message();
         if (now - lastOfferNanos > LATEST_PROMPT_REFUSAL.toNanos()) {
             withoutNodeSince = null;
@@ -134,7 +213,7 @@ final class NodeSearch {
         if (capableNodes.stream().anyMatch(selector::isBusy)) {
             withoutNodeSince = null;
         } else {
-            withoutNodeSince = Objects.requireNonNullElse(withoutNodeSince, now);
+            withoutNodeSince = ticket.notBeforeAllFull(Objects.requireNonNullElse(withoutNodeSince, now));
             boolean missing =
                     call.task().placement().role() == Role.MASTER && recordMasterWait(view, withoutNodeSince, now);
             if (missing && !call.isNested()) {
@@ -144,7 +223,7 @@ final class NodeSearch {
         }
         Duration left = Duration.ofNanos(Math.min(limit - now, window.deadline() - now));
         if (left.isNegative() || left.isZero()) {
-            return fail(view, noCandidate, "Waited " + Durations.format(Duration.ofNanos(now - window.waitingSince())));
+            return fail(view, noCandidate, "Waited " + waitedText(now));
         }
         Duration pause = startNextRound(view, capableNodes, now);
         String refusal = noCandidate ? null : lastObstacle;

@@ -5,9 +5,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.IntStream;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.Balance;
 import org.hatask.Role;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.Node;
@@ -27,12 +27,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeSelector {
 
-    /**
-     * So many open calls make a node full for a task without slots. A lower number would keep a node that hangs from getting the calls that
-     * its circuit breaker needs for a verdict.
-     */
-    private static final int FULL_WITHOUT_SLOTS = 16;
-
     /** A node whose circuit breaker has permitted an attempt. */
     record Selection(Node node, NodeHealthGate.AttemptPermit permit) {}
 
@@ -49,6 +43,11 @@ final class NodeSelector {
 
     /** For each node that refused as busy, the time from which the node may be tried again. */
     private final Map<String, Long> busyUntil = new HashMap<>();
+
+    /** The nodes that have handed this call back. */
+    private final Set<String> leftNodes = new HashSet<>();
+
+    private long leftUntil;
 
     NodeSelector(TaskDefinition task, Target target, AttemptHistory history, Verdict verdict) {
         this.task = task;
@@ -114,18 +113,20 @@ final class NodeSelector {
     }
 
     /**
-     * Selects an available node whose circuit breaker permits the attempt. The last remaining node is used regardless of its breaker.
-     * Returns null if the load balancer selects no node.
+     * Selects a node whose circuit breaker permits the attempt. The last remaining node is used regardless of its breaker, unless the call
+     * can wait for a full one. Returns null if no node is selected.
+     *
+     * @param nodes the {@link #preferred} nodes that have room
      */
     @Nullable
-    Selection select(List<Node> availableNodes, List<Node> capableNodes, Attempt attempt, long now) {
-        for (List<Node> remainingNodes = preferred(availableNodes); ; ) {
+    Selection select(List<Node> nodes, boolean othersAreFull, List<Node> capableNodes, Attempt attempt, long now) {
+        for (List<Node> remainingNodes = nodes; !remainingNodes.isEmpty(); ) {
             Node node = target.choose(remainingNodes);
             if (node == null) {
                 return null;
             }
             NodeHealthGate.AttemptPermit permit =
-                    verdict.breakers().startAttempt(node, attempt, remainingNodes.size() == 1, now);
+                    verdict.breakers().startAttempt(node, attempt, remainingNodes.size() == 1 && !othersAreFull, now);
             if (permit != null) {
                 if (ask(node, capableNodes) == Verdict.Answer.TRIAL) {
                     verdict.startTrial(node, task);
@@ -134,9 +135,11 @@ final class NodeSelector {
             }
             remainingNodes = without(remainingNodes, Set.of(node.incarnation()));
         }
+        return null;
     }
 
-    private List<Node> preferred(List<Node> availableNodes) {
+    /** Returns the best of the available nodes by their circuit breakers, and by the earlier attempts. Is never empty. */
+    List<Node> preferred(List<Node> availableNodes) {
         if (availableNodes.size() == 1) {
             return availableNodes;
         }
@@ -147,30 +150,40 @@ final class NodeSelector {
         if (healthyNodes.isEmpty() && preferredNodes.size() < availableNodes.size()) {
             healthyNodes = healthGate.admitNodes(availableNodes);
         }
-        return healthyNodes.isEmpty() ? healthGate.fallbackNodes(preferredNodes) : withShortestQueue(healthyNodes);
+        return healthyNodes.isEmpty() ? healthGate.fallbackNodes(preferredNodes) : healthyNodes;
     }
 
-    /**
-     * Removes each full node that has more open calls of the task than another node, in any zone. Otherwise a node that is only slightly
-     * slower would collect all waiting calls, while the others have free slots.
-     */
-    private List<Node> withShortestQueue(List<Node> nodes) {
-        int slots = task.flow().slots();
-        Balance strategy = task.placement().balance().strategy();
-        if ((slots == 0 && !task.direct().fansOut())
-                || strategy == Balance.CONSISTENT_HASH
-                || strategy == Balance.WEIGHTED) {
-            return nodes;
+    /** Returns the incarnations of the nodes that this call may pass over, although another call could use them. */
+    Set<String> avoidedNodes() {
+        if (history.count() == 0 && incapableNodes.isEmpty() && busyUntil.isEmpty() && leftNodes.isEmpty()) {
+            return Set.of();
         }
-        int full = slots > 0 ? slots : FULL_WITHOUT_SLOTS;
-        int[] openCalls = nodes.stream()
-                .mapToInt(node -> verdict.breakers().openCalls(node, task.name()))
-                .toArray();
-        int fewest = IntStream.of(openCalls).min().orElseThrow();
-        return IntStream.range(0, nodes.size())
-                .filter(i -> openCalls[i] < full || openCalls[i] == fewest)
-                .mapToObj(nodes::get)
-                .toList();
+        return Stream.of(history.triedNodes(), incapableNodes, busyUntil.keySet(), leftNodes)
+                .flatMap(Set::stream)
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    /** Returns a thread-safe source of the healthy nodes that the current attempt could use. */
+    Supplier<List<Node>> usableNodes() {
+        Set<String> avoided = new HashSet<>(avoidedNodes());
+        avoided.removeAll(leftNodes);
+        return () -> {
+            List<Node> nodes = without(target.possibleNodes(), avoided);
+            return RoleRouter.filter(
+                    verdict.breakers().admitNodes(nodes),
+                    node -> verdict.ask(node, task, nodes.stream()) == Verdict.Answer.RUN);
+        };
+    }
+
+    /** Returns the nodes that have handed this call back, for as long as it should not wait on them again. */
+    Set<String> recentlyLeftNodes(long now) {
+        return leftUntil - now > 0 ? leftNodes : Set.of();
+    }
+
+    /** The pause is as long as the call has waited so far, so the number of times that its arguments are sent grows only slowly. */
+    void onHandBack(Node node, long waitedNanos, long now) {
+        leftNodes.add(node.incarnation());
+        leftUntil = now + waitedNanos;
     }
 
     /** Returns the time until a busy node may be tried again, or 0. */

@@ -64,6 +64,10 @@ public final class TaskStatistics {
         endOfWait.whenComplete((done, error) -> obstaclesByWait.remove(endOfWait));
     }
 
+    int waitingCalls() {
+        return obstaclesByWait.size();
+    }
+
     /** The numbers of finished calls and of their retries, since the start of this node. */
     public record Totals(long succeeded, long failed, long retries) {}
 

@@ -4,6 +4,7 @@ import java.time.Duration;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.text.Durations;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One try to execute a call on one node. A call is one invocation of a task, and has several attempts if it is retried.
@@ -20,6 +21,7 @@ import org.hatask.internal.text.Durations;
  * @param trace the trace to which the attempt belongs
  * @param depth how many tasks enclose the call; see {@link Nesting}
  * @param keys the keys that determine the order of a direct call
+ * @param slotListener receives the reports for a caller that counts the slots of the node; otherwise null
  */
 public record Attempt(
         TaskDefinition task,
@@ -33,7 +35,8 @@ public record Attempt(
         String callerContext,
         Trace trace,
         int depth,
-        CallKeys keys) {
+        CallKeys keys,
+        @Nullable SlotListener slotListener) {
 
     /** Creates an attempt of a direct call without a group, a caller context or a trace. */
     public Attempt(TaskDefinition task, String taskId, int number, long epoch, long deadlineNanos, String callerNode) {
@@ -49,7 +52,8 @@ public record Attempt(
                 "",
                 Trace.NONE,
                 0,
-                CallKeys.NONE);
+                CallKeys.NONE,
+                null);
     }
 
     /** Creates an attempt of a durable task or a scheduled run, whose timeout starts at {@code nowNanos}. */
@@ -77,7 +81,8 @@ public record Attempt(
                 callerContext,
                 trace,
                 0,
-                CallKeys.NONE);
+                CallKeys.NONE,
+                null);
     }
 
     /** Returns the timeout for messages, such as {@code 1m30s}. */
@@ -85,23 +90,22 @@ public record Attempt(
         return Durations.format(timeout);
     }
 
-    /** Returns this attempt as part of the given trace. */
-    public Attempt withTrace(Trace other) {
-        return other == trace
-                ? this
-                : new Attempt(
-                        task,
-                        taskId,
-                        number,
-                        partition,
-                        epoch,
-                        timeout,
-                        deadlineNanos,
-                        callerNode,
-                        callerContext,
-                        other,
-                        depth,
-                        keys);
+    /** Returns this attempt as it is sent: as part of the given trace, and with the listener for its slot. */
+    public Attempt observedBy(Trace newTrace, @Nullable SlotListener listener) {
+        return new Attempt(
+                task,
+                taskId,
+                number,
+                partition,
+                epoch,
+                timeout,
+                deadlineNanos,
+                callerNode,
+                callerContext,
+                newTrace,
+                depth,
+                keys,
+                listener);
     }
 
     /** Returns the task name, the id and the attempt number, for messages. */

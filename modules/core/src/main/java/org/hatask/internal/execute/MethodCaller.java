@@ -95,6 +95,10 @@ final class MethodCaller {
         if (returned.error() == null
                 && runningAttempt.details().task().signature().async()
                 && returned.result() instanceof CompletableFuture<?> future) {
+            SlotListener slotListener = runningAttempt.details().slotListener();
+            if (slotListener != null && !future.isDone()) {
+                slotListener.onReturned();
+            }
             finishWhenComplete(runningAttempt, startNanos, future, returned);
         } else {
             finish(runningAttempt, startNanos, returned);

@@ -19,7 +19,9 @@ public enum Refusal {
     /** The deadline passed before the attempt could start. */
     TOO_LATE,
     /** The node had not received the attempt when the outcome was queried, and will not start the attempt later. */
-    NOT_RECEIVED;
+    NOT_RECEIVED,
+    /** The attempt waited for a slot, and the caller has asked for it back; see {@link SlotListener#onWaiting}. */
+    HANDED_BACK;
 
     /** Returns whether the call should not be sent to this node again. */
     public boolean isPermanent() {

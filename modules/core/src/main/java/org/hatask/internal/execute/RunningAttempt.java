@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.hatask.NodeLoss;
@@ -49,6 +50,9 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Null unless the attempt has had to wait for other attempts. */
     private volatile @Nullable BooleanSupplier leaveQueue;
 
+    /** When the caller gets the next report if the attempt still waits. Owned by the {@link Watchdog}. */
+    private long nextWaitReportNanos;
+
     /**
      * @param journal null if the task is not durable
      * @param now the time at which this node received the attempt
@@ -67,6 +71,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
         this.journal = journal;
         this.stopState = new StopState(nanoTime);
         this.acceptedNanos = now;
+        this.nextWaitReportNanos = now + TimeUnit.MILLISECONDS.toNanos(Watchdog.WATCH_MILLIS);
     }
 
     /** Returns the immutable description of the attempt, as the caller sent it. */
@@ -77,6 +82,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Nullable
     Object[] readArguments() {
         return arguments.get();
+    }
+
+    long acceptedNanos() {
+        return acceptedNanos;
     }
 
     Duration age() {
@@ -205,6 +214,20 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Returns whether the attempt waits for other attempts. */
     boolean isWaiting() {
         return leaveQueue != null && !stopState.hasStarted();
+    }
+
+    /** Reports a wait to the caller if a report is due, and returns whether the caller wants the attempt back. */
+    boolean reportWait(long now) {
+        SlotListener listener = attempt.slotListener();
+        if (listener == null || !isWaiting() || now - nextWaitReportNanos < 0) {
+            return false;
+        }
+        // The checks of the watchdog can delay each report, and the interval is a promise to the caller.
+        nextWaitReportNanos = now
+                + SlotListener.WAIT_REPORT_INTERVAL
+                        .minusMillis(Watchdog.WATCH_MILLIS)
+                        .toNanos();
+        return listener.onWaiting();
     }
 
     /** Returns whether the attempt has waited for other attempts, and has too little time left to start. */

@@ -4,6 +4,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
@@ -23,6 +26,10 @@ public final class RunningAttempts {
     private static final Logger log = LoggerFactory.getLogger(RunningAttempts.class);
 
     private final Set<RunningAttempt> runningAttempts = ConcurrentHashMap.newKeySet();
+
+    /** The same attempts by task id, so that cancelling a large fan-out needs no scan for each call. The lists are immutable. */
+    private final Map<String, List<RunningAttempt>> attemptsById = new ConcurrentHashMap<>();
+
     private final LogThrottle<String> stackThrottle = new LogThrottle<>(Duration.ofSeconds(10));
     private final LongSupplier nanoTime;
 
@@ -36,12 +43,21 @@ public final class RunningAttempts {
     }
 
     void add(RunningAttempt runningAttempt) {
+        attemptsById.merge(
+                runningAttempt.taskId(),
+                List.of(runningAttempt),
+                (old, added) -> Stream.concat(old.stream(), added.stream()).toList());
         runningAttempts.add(runningAttempt);
     }
 
     /** Removes the attempt, and then publishes its outcome. */
     void finish(RunningAttempt runningAttempt, Outcome outcome) {
         runningAttempts.remove(runningAttempt);
+        attemptsById.computeIfPresent(runningAttempt.taskId(), (id, old) -> {
+            List<RunningAttempt> rest = new ArrayList<>(old);
+            rest.remove(runningAttempt);
+            return rest.isEmpty() ? null : rest;
+        });
         runningAttempt.complete(outcome);
     }
 
@@ -75,11 +91,23 @@ public final class RunningAttempts {
     }
 
     private void stop(String taskId, int attemptNumber, StopCause cause, String reason) {
-        for (RunningAttempt runningAttempt : runningAttempts) {
-            if (runningAttempt.attempt() == attemptNumber
-                    && runningAttempt.taskId().equals(taskId)) {
-                logAndStop(runningAttempt, cause, reason);
-            }
+        find(taskId, attemptNumber).forEach(runningAttempt -> logAndStop(runningAttempt, cause, reason));
+    }
+
+    private Stream<RunningAttempt> find(String taskId, int attemptNumber) {
+        return attemptsById.getOrDefault(taskId, List.of()).stream()
+                .filter(runningAttempt -> runningAttempt.attempt() == attemptNumber);
+    }
+
+    /** Refuses an attempt that its caller wants back. Does nothing unless the attempt still waits for a slot. */
+    public void handBack(String taskId, int attemptNumber) {
+        find(taskId, attemptNumber).forEach(this::handBack);
+    }
+
+    void handBack(RunningAttempt runningAttempt) {
+        if (runningAttempt.tryLeaveQueue()) {
+            finishWithoutRunning(
+                    runningAttempt, new Outcome.Refused(Refusal.HANDED_BACK, "other calls held all slots of the node"));
         }
     }
 
@@ -220,9 +248,17 @@ public final class RunningAttempts {
                 .anyMatch(runningAttempt -> runningAttempt.age().compareTo(limit) >= 0);
     }
 
-    /** Returns the running and queued attempts, oldest first. */
-    public List<AttemptSummary> summaries() {
-        return runningAttempts.stream()
+    /** Returns at most this number of the oldest running and queued attempts, oldest first. */
+    public List<AttemptSummary> oldest(int limit) {
+        Queue<RunningAttempt> youngestFirst =
+                new PriorityQueue<>((a, b) -> Long.signum(b.acceptedNanos() - a.acceptedNanos()));
+        for (RunningAttempt runningAttempt : runningAttempts) {
+            youngestFirst.add(runningAttempt);
+            if (youngestFirst.size() > limit) {
+                youngestFirst.remove();
+            }
+        }
+        return youngestFirst.stream()
                 .map(runningAttempt ->
                         new AttemptSummary(runningAttempt.task(), runningAttempt.taskId(), runningAttempt.age()))
                 .sorted(Comparator.comparing(AttemptSummary::age).reversed())

@@ -20,7 +20,6 @@ import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.context.CallerContext;
-import org.hatask.internal.definition.DirectSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.pool.ExecutorSettings;
@@ -55,12 +54,6 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** The shortest pause of a caller after a full queue. The caller lengthens its pauses while all nodes stay busy. */
     static final Duration PAUSE_WHEN_BUSY = Duration.ofMillis(10);
-
-    /** The pause of a caller after a refusal because all slots hang. That state lasts long, and each offer carries the arguments. */
-    private static final Duration PAUSE_WHEN_HANGING = Duration.ofSeconds(1);
-
-    /** A call that takes so many times as long as usual for its task is not just a long call. */
-    public static final int TIMES_USUAL_DURATION = 10;
 
     private final Mastership mastership;
     private final MasterAdmission masterAdmission;
@@ -243,15 +236,6 @@ public final class TaskExecutor implements AutoCloseable {
 
     /** Starts the attempt, if necessary after the earlier calls of its key. */
     private void start(RunningAttempt runningAttempt, @Nullable FairPool pool) {
-        if (pool != null
-                && !runningAttempt.isDurable()
-                && allSlotsHang(pool, runningAttempt.details().task())) {
-            String message = "all slots of this task on node " + self.get().id() + " have been taken for "
-                    + Durations.format(pool.blockedFor(runningAttempt.task()));
-            attempts.finishWithoutRunning(
-                    runningAttempt, new Outcome.Refused(Refusal.BUSY, message, PAUSE_WHEN_HANGING));
-            return;
-        }
         if (!runningAttempt.isOrderedCall()) {
             startOnThread(runningAttempt, pool);
             return;
@@ -279,23 +263,6 @@ public final class TaskExecutor implements AutoCloseable {
                                 runningAttempt, Admission.busyUntilDeadline(runningAttempt, entry.describeWait()));
                     }
                 });
-    }
-
-    /**
-     * Returns whether all threads of the task's own pool are taken, and none has started a call for longer than both {@link
-     * DirectSettings#slowAfterAlone} and {@link #TIMES_USUAL_DURATION} usual calls. Returns false for a task that cannot choose another
-     * node, because its calls can wait only here.
-     */
-    private boolean allSlotsHang(FairPool pool, TaskDefinition task) {
-        if (settings.ownThreads(task) == 0 || !task.placement().hasChoiceOfNodes()) {
-            return false;
-        }
-        Duration blockedFor = pool.blockedFor(task.name());
-        if (blockedFor.compareTo(task.direct().slowAfterAlone()) <= 0) {
-            return false;
-        }
-        Duration usual = usualDuration(task.name());
-        return usual == null || blockedFor.compareTo(usual.multipliedBy(TIMES_USUAL_DURATION)) > 0;
     }
 
     /** @param pool null to start the attempt at once */
@@ -463,7 +430,8 @@ public final class TaskExecutor implements AutoCloseable {
                 "",
                 Trace.NONE,
                 0,
-                CallKeys.NONE);
+                CallKeys.NONE,
+                null);
         return admission.refusal(
                         new RunningAttempt(probe, () -> new Object[0], mastership, nanoTime, null, now), true, now)
                 == null;
@@ -553,6 +521,11 @@ public final class TaskExecutor implements AutoCloseable {
         return threads.waitingInSharedPools();
     }
 
+    /** Returns the tasks without a free slot, with the time since an attempt has last got one. */
+    public Map<String, Duration> fullTasks() {
+        return threads.fullTasks();
+    }
+
     /** Returns the <em>overloaded</em> tasks: calls wait for a thread, although the runs are not slow. */
     public List<String> overloadedTasks() {
         if (queued() == 0) {
@@ -571,12 +544,23 @@ public final class TaskExecutor implements AutoCloseable {
         long running = attemptsOfTask.stream()
                 .filter(attempt -> attempt.stopState().hasStarted())
                 .count();
+        Duration slowAfter = slowAfter(task, usual);
         long slow = attemptsOfTask.stream()
-                .filter(attempt -> attempt.runningFor().compareTo(task.direct().slowAfterAlone()) > 0)
+                .filter(attempt -> attempt.runningFor().compareTo(slowAfter) > 0)
                 .count();
         return attemptsOfTask.stream().anyMatch(RunningAttempt::isWaiting)
-                && (usual == null || usual.compareTo(task.direct().slowAfterAlone()) <= 0)
+                && (usual == null || usual.compareTo(slowAfter) <= 0)
                 && slow <= running / 2;
+    }
+
+    /** The calls of a hot key queue on one node, so their queue says nothing about the node, however long each call usually takes. */
+    private static Duration slowAfter(TaskDefinition task, @Nullable Duration usual) {
+        Duration alone = task.direct().slowAfterAlone();
+        return usual == null
+                        || task.direct().slowAfterIsSet()
+                        || !task.placement().followsKey()
+                ? alone
+                : Durations.max(alone, usual.multipliedBy(2));
     }
 
     /** Returns how many attempts of one task may wait for a thread. */

@@ -13,7 +13,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks the {@link RunningAttempts} twenty times per second on its own thread. Stops the overdue attempts, refuses the queued attempts
- * that have reached the {@link WaitLimit}, and advances the drains. An open attempt or drain prevents the {@link IdleSleep}.
+ * that have reached the {@link WaitLimit}, reports waits to the {@link SlotListener}s, and advances the drains.
+ * An open attempt or drain prevents the {@link IdleSleep}.
  */
 final class Watchdog {
 
@@ -96,6 +97,8 @@ final class Watchdog {
                 attempts.stopIfOverdue(runningAttempt, now);
                 if (admission.hasWaitedTooLong(runningAttempt, now) && runningAttempt.tryLeaveQueue()) {
                     attempts.finishWithoutRunning(runningAttempt, admission.overloadRefusal(runningAttempt));
+                } else if (runningAttempt.reportWait(now)) {
+                    attempts.handBack(runningAttempt);
                 }
             } else {
                 attempts.finishWithoutRunning(

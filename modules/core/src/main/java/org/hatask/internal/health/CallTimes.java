@@ -1,6 +1,7 @@
 package org.hatask.internal.health;
 
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the mean time of this node's recent calls of one task to one node. A finished call counts for between a half and a whole
@@ -26,6 +27,8 @@ final class CallTimes {
     private Period previous = new Period();
     private int running;
     private int startsUntilBlame;
+    private long timedOutNanos;
+    private @Nullable Long lastSuccessAt;
 
     /** Since when calls have been running without a success. Has no meaning while no call runs. */
     private long waitingSince;
@@ -49,8 +52,14 @@ final class CallTimes {
         sumOfStarts -= start;
     }
 
-    synchronized int running() {
-        return running;
+    synchronized boolean hasSucceededSince(long time) {
+        return lastSuccessAt != null && lastSuccessAt - time > 0;
+    }
+
+    /** Returns the total time of the calls that have timed out since the last success, including this call. */
+    synchronized long addTimeout(long tookNanos) {
+        timedOutNanos += tookNanos;
+        return timedOutNanos;
     }
 
     synchronized void onGoodCall() {
@@ -60,8 +69,12 @@ final class CallTimes {
     synchronized void addFinished(long tookNanos, boolean succeeded, long now) {
         advanceTo(now);
         current.nanos += tookNanos;
-        current.successes += succeeded ? 1 : 0;
-        waitingSince = succeeded ? now : waitingSince;
+        if (succeeded) {
+            current.successes++;
+            waitingSince = now;
+            lastSuccessAt = now;
+            timedOutNanos = 0;
+        }
     }
 
     /**

@@ -4,11 +4,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.RecentDurations;
+import org.hatask.internal.text.Durations;
 
 /**
- * Finds the tasks whose calls from this node have stopped returning. A comparison of nodes cannot find such a task, because each node
- * excuses the others. A task that has never succeeded may simply be long, and never counts. Times are monotonic nanoseconds. Thread-safe.
+ * Finds the hangs that the circuit breakers miss. If a task hangs on all nodes, each node excuses the others. If it hangs in all slots
+ * of one node, that node gets too few calls for a verdict. A task that has never succeeded may simply be long, and never
+ * counts. Times are monotonic nanoseconds. Thread-safe.
  */
 final class HangingTasks {
 
@@ -21,15 +24,23 @@ final class HangingTasks {
     /** A late call takes so many times as long as the longest recent success of its task. */
     private static final int TIMES_LONGEST_CALL = 3;
 
+    /** The factor for the calls of one node. It is higher, because a weak node is no hanging node. */
+    private static final int TIMES_LONGEST_CALL_ON_ONE_NODE = 5;
+
     private static final class Successes {
         final RecentDurations durations = new RecentDurations(64);
         volatile long lastAt;
+        final TaskDefinition task;
+
+        Successes(TaskDefinition task) {
+            this.task = task;
+        }
     }
 
     private final Map<String, Successes> successesByTask = new ConcurrentHashMap<>();
 
-    void onSuccess(String task, long tookNanos, long now) {
-        Successes successes = successesByTask.computeIfAbsent(task, name -> new Successes());
+    void onSuccess(TaskDefinition task, long tookNanos, long now) {
+        Successes successes = successesByTask.computeIfAbsent(task.name(), name -> new Successes(task));
         successes.lastAt = now;
         successes.durations.add(tookNanos);
     }
@@ -47,9 +58,26 @@ final class HangingTasks {
         return longest != null && runningNanos > TIMES_LONGEST_CALL * longest.toNanos();
     }
 
-    /** Returns whether these late calls of one task are many, and on several nodes. */
-    static boolean showHang(List<OverdueTask> lateCalls) {
-        return lateCalls.size() >= MANY
+    /** Returns whether a node hangs whose slots have all been taken for this time without a success, while the task succeeds elsewhere. */
+    boolean hangsOnOneNode(String task, Duration withoutSuccess, long now) {
+        Successes successes = successesByTask.get(task);
+        if (withoutSuccess.compareTo(PATIENCE) < 0
+                || successes == null
+                || now - successes.lastAt > PATIENCE.toNanos() / 2) {
+            return false;
+        }
+        Duration longest = successes.durations.percentile(100);
+        return longest != null
+                && successes.task.placement().hasChoiceOfNodes()
+                && withoutSuccess.compareTo(Durations.max(
+                                longest.multipliedBy(TIMES_LONGEST_CALL_ON_ONE_NODE),
+                                successes.task.direct().slowAfter()))
+                        > 0;
+    }
+
+    /** Returns whether these late calls of one task are on several nodes, and are many together with the calls that wait behind them. */
+    static boolean showHang(List<OverdueTask> lateCalls, int waitingCalls) {
+        return lateCalls.size() + waitingCalls >= MANY
                 && lateCalls.stream().map(OverdueTask::nodeId).distinct().count() > 1;
     }
 }

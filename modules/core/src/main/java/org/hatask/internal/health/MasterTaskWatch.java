@@ -16,7 +16,6 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
-import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
@@ -27,6 +26,9 @@ import org.springframework.util.ClassUtils;
  * Times are monotonic nanoseconds. The monitor of this object guards all state.
  */
 public final class MasterTaskWatch {
+
+    /** A call that takes so many times as long as usual for its task is not just a long call. */
+    private static final int TIMES_USUAL_DURATION = 10;
 
     /** So many failures in a row, or hanging calls, are unlikely to be single cases. */
     private static final int MANY = 5;
@@ -245,9 +247,7 @@ public final class MasterTaskWatch {
         TaskDefinition task = attempt.task();
         Duration declared = Durations.min(attempt.timeout(), task.stored().slowAfter());
         Duration usual = usualDuration.apply(task.name());
-        Duration limit = usual == null
-                ? declared
-                : Durations.min(declared, usual.multipliedBy(TaskExecutor.TIMES_USUAL_DURATION));
+        Duration limit = usual == null ? declared : Durations.min(declared, usual.multipliedBy(TIMES_USUAL_DURATION));
         return attempt.runningFor().compareTo(Durations.max(limit, allowedTime(task))) >= 0;
     }
 

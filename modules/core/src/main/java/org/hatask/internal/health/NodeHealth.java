@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -21,11 +22,14 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.EligibleNodes;
+import org.hatask.internal.definition.Placement;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.health.NodeBreaker.StatusWithReason;
 import org.hatask.internal.supervision.IdleSleep;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * of calls, the members' own reports and their reachability.
  *
  * <p>The {@linkplain org.hatask.internal.health package} defines the terms. Waiting for a thread makes a call slow only if
- * another node has had room for the call all the time, so that a weak node still loses its share.
+ * another node has had room for the call all the time, so that a weak node still loses its share. A call with a {@link SlotUse} moves to
+ * a free slot by itself, so its wait never counts.
  *
  * <p>The health timer calls {@link #tick} several times a second. Each tick checks the calls in flight, so a hanging
  * call counts as slow without a timer of its own. A call in flight or a member that is not up prevents the {@link
@@ -48,7 +53,7 @@ public final class NodeHealth implements NodeHealthGate {
     /** An attempt that times out at most this much too early still counts as having used its full timeout. */
     private static final Duration TIMEOUT_TOLERANCE = Duration.ofSeconds(1);
 
-    /** How long a pending {@code MASTER} call, or a fan-out, waits for a heartbeat that may report overload, before it counts as slow. */
+    /** How long a pending call that must use its node waits for a heartbeat that may report overload, before it counts as slow. */
     private static final Duration REPORT_DELAY = Duration.ofSeconds(3);
 
     /** A longer call needs a comparison to show that its node is fast. */
@@ -60,7 +65,10 @@ public final class NodeHealth implements NodeHealthGate {
      * @param blamesNode false while the node's other calls are normal, so that a slow call is probably due to its arguments
      * @param toleratedNanos the time that the task's {@code slowAfter} or another node shows to be normal; 0 without such a comparison
      */
-    private record SlowThreshold(long nanos, boolean blamesNode, long toleratedNanos) {}
+    private record SlowThreshold(long nanos, boolean blamesNode, long toleratedNanos) {
+
+        static final SlowThreshold NEVER = new SlowThreshold(Long.MAX_VALUE, true, 0);
+    }
 
     private final FailureSettings settings;
     private final NodeBreakers registry;
@@ -84,6 +92,9 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** The overloads that delay a call of this node, by incarnation. */
     private volatile Map<String, NodeCondition> overloads = Map.of();
+
+    /** The reports at the last tick, by incarnation. */
+    private volatile Map<String, HealthReport> lastReports = Map.of();
 
     private volatile boolean panic;
     private volatile List<SickTask> sickTasks = List.of();
@@ -136,8 +147,9 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     @Override
-    public int openCalls(Node node, String task) {
-        return breaker(node).times(task).running();
+    public boolean isFull(Node node, String task) {
+        HealthReport report = lastReports.get(node.incarnation());
+        return report != null && report.full().containsKey(task);
     }
 
     private List<Node> onlyReachable(List<Node> nodes) {
@@ -198,6 +210,8 @@ public final class NodeHealth implements NodeHealthGate {
         /** The start of the time that can make the call slow, which is after any overload. */
         private volatile long countedSinceNanos;
 
+        private volatile @Nullable SlotUse slotUse;
+
         /** Whether the task has hung on several nodes during this call. */
         private volatile boolean taskHasHung;
 
@@ -212,7 +226,29 @@ public final class NodeHealth implements NodeHealthGate {
         }
 
         @Override
+        public void follow(SlotUse use) {
+            slotUse = use;
+        }
+
+        /** Returns the time that can make the call slow. */
+        long countedNanos(long now) {
+            SlotUse use = slotUse;
+            return Math.max(0, now - (use == null ? countedSinceNanos : use.runningSince()));
+        }
+
+        /** Returns whether the call shows nothing about the speed of its node. While all nodes are full, a weak node is better than none. */
+        boolean isPartOfBacklog() {
+            SlotUse use = slotUse;
+            return use != null
+                    && !attempt.task().direct().slowAfterIsSet()
+                    && (use.hasWaited() || use.waitingCalls() > 0);
+        }
+
+        @Override
         public void complete(Outcome outcome, long now) {
+            if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.HANDED_BACK) {
+                abandon();
+            }
             if (!callsInFlight.remove(this)) {
                 return;
             }
@@ -223,7 +259,7 @@ public final class NodeHealth implements NodeHealthGate {
             }
             times.removeRunning(startNanos);
             if (succeeded) {
-                hangingTasks.onSuccess(attempt.task().name(), tookNanos, now);
+                hangingTasks.onSuccess(attempt.task(), tookNanos, now);
             } else if (taskHasHung) {
                 // The task is the cause, so this outcome says nothing about the node.
                 recordWithoutEvidence();
@@ -231,31 +267,47 @@ public final class NodeHealth implements NodeHealthGate {
             }
             long timeout = attempt.timeout().toNanos();
             long allotted = attempt.deadlineNanos() - startNanos;
-            long counted = Math.max(0, now - countedSinceNanos);
-            boolean isLong = tookNanos > LONG_CALL.toNanos();
-            SlowThreshold threshold = isLong || counted > slowAfterNanos
-                    ? threshold(now)
-                    : new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
+            long counted = countedNanos(now);
+            boolean inBacklog = isPartOfBacklog();
+            boolean needsComparison = inBacklog || tookNanos > LONG_CALL.toNanos();
+            SlowThreshold threshold = inBacklog
+                    ? SlowThreshold.NEVER
+                    : needsComparison || counted > slowAfterNanos
+                            ? threshold(now)
+                            : new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
             HealthSignal signal = HealthSignal.of(outcome, counted, threshold.nanos(), allotted, timeout);
             if (signal == HealthSignal.GOOD) {
-                times.onGoodCall();
-                // A long call without a comparison must not hide a slow node. On a node without slow calls it stays
+                if (!inBacklog) {
+                    times.onGoodCall();
+                }
+                // A call that lacks its comparison must not hide a slow node. On a node without slow calls it stays
                 // good, so that it outweighs a few timeouts and can end the probing.
-                if (isLong && counted >= threshold.toleratedNanos() && breaker.hasRecentSlowCall(now)) {
+                if (needsComparison && counted >= threshold.toleratedNanos() && breaker.hasRecentSlowCall(now)) {
                     signal = HealthSignal.NONE;
                 }
             } else if (!threshold.blamesNode() && !(outcome instanceof Outcome.Unknown)) {
                 signal = HealthSignal.NONE;
             }
             boolean changed = record(signal, counted, threshold);
-            if (outcome instanceof Outcome.Unknown unknown
-                    && unknown.timedOut()
-                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout
-                    && timeout >= TaskDefinition.LONG_TIMEOUT.toNanos()) {
+            if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut() && showsHang(tookNanos, now)) {
                 onLongCallTimeout(breaker, asOverdue(tookNanos));
             } else if (changed) {
                 excludeAndPublish();
             }
+        }
+
+        /** Returns whether this call has used up a long timeout, or whether shorter timeouts have kept all slots of the node for long. */
+        private boolean showsHang(long tookNanos, long now) {
+            Duration timeout = attempt.timeout();
+            if (timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0) {
+                return tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos();
+            }
+            SlotUse use = slotUse;
+            return use != null
+                    && hangingTasks.hangsOnOneNode(
+                            attempt.task().name(),
+                            Duration.ofNanos(times.addTimeout(countedNanos(now)) / use.slots()),
+                            now);
         }
 
         @Override
@@ -276,12 +328,11 @@ public final class NodeHealth implements NodeHealthGate {
         }
 
         void recordIfSlow(SlowThreshold threshold, long now) {
-            TaskDefinition task = attempt.task();
-            boolean awaitsReport = task.placement().role() == Role.MASTER
-                    || (task.direct().fansOut() && task.direct().slowAfterIsSet());
-            long delay = awaitsReport ? REPORT_DELAY.toNanos() : 0;
-            if (now - countedSinceNanos - delay > threshold.nanos() && threshold.blamesNode()) {
-                record(HealthSignal.BAD, now - countedSinceNanos, threshold);
+            Placement placement = attempt.task().placement();
+            long delay = placement.role() == Role.MASTER || placement.followsKey() ? REPORT_DELAY.toNanos() : 0;
+            long counted = countedNanos(now);
+            if (counted - delay > threshold.nanos() && threshold.blamesNode() && !isPartOfBacklog()) {
+                record(HealthSignal.BAD, counted, threshold);
             }
         }
 
@@ -332,7 +383,9 @@ public final class NodeHealth implements NodeHealthGate {
         syncMembers();
         Map<String, HealthReport> latest = new LinkedHashMap<>();
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
+        lastReports = latest;
         checkCalls(latest, now);
+        latest.values().forEach(report -> checkSlots(report, now));
         updateAttribution(findHangingCalls(now), latest.values(), now);
         breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
         breakers.values().forEach(NodeBreaker::tick);
@@ -355,35 +408,59 @@ public final class NodeHealth implements NodeHealthGate {
         for (TrackedCall call : callsInFlight) {
             Node node = call.breaker.node();
             TaskDefinition task = call.attempt.task();
-            // A queued call does not move, so room that appears later proves nothing against its node.
+            SlotUse slotUse = call.slotUse;
+            long waitingFor = slotUse == null ? 0 : slotUse.waitingFor(now);
+            // A queued call without a SlotUse does not move, so room that appears later proves nothing against its
+            // node.
             boolean hasFoundAllFull = call.countedSinceNanos != call.startNanos;
-            if (!isOverloaded(node, task, latest) || (!hasFoundAllFull && hasNodeWithRoom(task, latest))) {
-                call.recordIfSlow(thresholds.computeIfAbsent(call.times, key -> call.threshold(now)), now);
-            } else {
+            if (slotUse == null
+                    && isOverloaded(node, task, latest)
+                    && (hasFoundAllFull || !hasNodeWithRoom(task, latest))) {
                 call.countedSinceNanos = now;
-                if (now - call.startNanos > call.slowAfterNanos && !found.containsKey(node.incarnation())) {
-                    String reason = "calls of task " + task.name() + " wait for a thread";
-                    NodeCondition overload = new NodeCondition(BreakerStatus.UP, reason, clock.instant());
-                    found.put(node.incarnation(), overloads.getOrDefault(node.incarnation(), overload));
-                }
+                waitingFor = now - call.startNanos;
+            } else {
+                call.recordIfSlow(thresholds.computeIfAbsent(call.times, key -> call.threshold(now)), now);
+            }
+            if (waitingFor > call.slowAfterNanos && !found.containsKey(node.incarnation())) {
+                String reason = "calls of task " + task.name() + " wait for a thread";
+                NodeCondition overload = new NodeCondition(BreakerStatus.UP, reason, clock.instant());
+                found.put(node.incarnation(), overloads.getOrDefault(node.incarnation(), overload));
             }
         }
         overloads = found;
     }
 
+    /** Quarantines a node on which all slots of a task hang, whichever callers have sent those calls. */
+    private void checkSlots(HealthReport report, long now) {
+        NodeBreaker breaker = breakers.get(report.incarnation());
+        report.full().forEach((task, time) -> {
+            if (breaker != null
+                    && hangingTasks.hangsOnOneNode(task, time, now)
+                    && !breaker.times(task).hasSucceededSince(now - TimeUnit.NANOSECONDS.convert(time))) {
+                breaker.quarantine(
+                        "all slots of task " + task + " have been taken for " + Durations.format(time.withNanos(0))
+                                + ", while the task succeeds on other nodes. If such long calls are normal, set the task's slowAfter");
+            }
+        });
+    }
+
     /** Returns the late calls of the tasks that hang on several nodes. The {@link MasterTaskWatch} checks {@code MASTER} tasks. */
     private List<OverdueTask> findHangingCalls(long now) {
         Map<String, List<OverdueTask>> late = new HashMap<>();
+        Map<String, Integer> waiting = new HashMap<>();
         for (TrackedCall call : callsInFlight) {
             TaskDefinition task = call.attempt.task();
-            long counted = now - call.countedSinceNanos;
+            long counted = call.countedNanos(now);
             if (counted > call.slowAfterNanos
                     && task.placement().role() != Role.MASTER
                     && hangingTasks.isLate(task.name(), call.startNanos, counted)) {
                 late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
+                SlotUse slotUse = call.slotUse;
+                waiting.merge(task.name(), slotUse == null ? 0 : slotUse.waitingCalls(), Math::max);
             }
         }
-        late.values().removeIf(calls -> !HangingTasks.showHang(calls));
+        late.entrySet()
+                .removeIf(calls -> !HangingTasks.showHang(calls.getValue(), waiting.getOrDefault(calls.getKey(), 0)));
         callsInFlight.stream()
                 .filter(call -> late.containsKey(call.attempt.task().name()))
                 .forEach(call -> call.taskHasHung = true);
@@ -399,7 +476,7 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
-        return task.placement().hasChoiceOfNodes()
+        return task.placement().takesAnyNode()
                 && EligibleNodes.all(view.get(), task)
                         .anyMatch(node -> takesWork(node) && !isOverloaded(node, task, latest));
     }

@@ -21,8 +21,8 @@ public interface NodeHealthGate {
     /** Returns the nodes to use when no node is admitted: the reachable nodes, or all nodes if none is reachable. */
     List<Node> fallbackNodes(List<Node> nodes);
 
-    /** Returns how many of this node's calls of the task run or wait on the given node. */
-    int openCalls(Node node, String task);
+    /** Returns whether all slots of the task were taken at the last heartbeat of the node. */
+    boolean isFull(Node node, String task);
 
     /** Returns the health of a node. */
     NodeCondition condition(Node node);
@@ -39,6 +39,9 @@ public interface NodeHealthGate {
 
     /** Tracks a running attempt. Only the first call of {@link #complete} or {@link #abandon} has an effect. */
     interface AttemptPermit {
+
+        /** Adds the facts about an attempt whose caller counts the slots of the node. Called before the attempt is sent. */
+        default void follow(SlotUse slotUse) {}
 
         /**
          * Records the outcome of the attempt.

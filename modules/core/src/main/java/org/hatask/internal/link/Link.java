@@ -7,6 +7,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -19,6 +20,7 @@ import org.hatask.TaskResultException;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.SlotListener;
 import org.hatask.internal.link.LinkMemoryBudget.Reservation;
 import org.hatask.internal.link.noise.CipherState;
 import org.hatask.internal.link.protocol.FragmentedFrame;
@@ -229,6 +231,11 @@ final class Link {
         call.outcome().complete(toOutcome(call.attempt().task(), response));
     }
 
+    private Optional<SlotListener> slotListener(long id) {
+        return Optional.ofNullable(pendingCalls.get(id))
+                .map(call -> call.attempt().slotListener());
+    }
+
     private Outcome toOutcome(TaskDefinition task, Frame.CallResponse response) {
         if (response instanceof Frame.Result result) {
             return new Outcome.Undecoded(Outcome.OutcomeKind.SUCCEEDED, () -> readResult(task, result.json()));
@@ -329,6 +336,16 @@ final class Link {
             if (call != null) {
                 context.receiver().cancel(call, peer.nodeId());
             }
+        } else if (frame instanceof Frame.Waiting waiting) {
+            if (slotListener(waiting.correlationId())
+                    .filter(SlotListener::onWaiting)
+                    .isPresent()) {
+                send(new Frame.Recall(waiting.correlationId()));
+            }
+        } else if (frame instanceof Frame.Recall recall) {
+            Optional.ofNullable(incomingCalls.get(recall.correlationId())).ifPresent(context.receiver()::handBack);
+        } else if (frame instanceof Frame.Returned returned) {
+            slotListener(returned.correlationId()).ifPresent(SlotListener::onReturned);
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
             lastPeerReport = heartbeat.report();
             context.listener().onReport(this, heartbeat.report());
@@ -426,12 +443,34 @@ final class Link {
         }
         if (registered) {
             long id = call.correlationId();
-            context.receiver().receive(call, peer.nodeId(), response -> {
+            context.receiver().receive(call, peer.nodeId(), new SlotReports(id), response -> {
                 byte[] frame = encode(response);
                 Link responseLink = context.served().complete(peer, id, frame, nanoTime.getAsLong());
                 reserved.release();
                 responseLink.sendResponse(id, frame);
             });
+        }
+    }
+
+    /** Sends the reports about one incoming call to the peer. */
+    private final class SlotReports implements SlotListener {
+
+        private final long id;
+
+        SlotReports(long id) {
+            this.id = id;
+        }
+
+        /** Returns false, because the peer answers later, with a {@link Frame.Recall}. */
+        @Override
+        public boolean onWaiting() {
+            send(new Frame.Waiting(id));
+            return false;
+        }
+
+        @Override
+        public void onReturned() {
+            send(new Frame.Returned(id));
         }
     }
 

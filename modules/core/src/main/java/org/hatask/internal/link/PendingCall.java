@@ -32,6 +32,9 @@ final class PendingCall {
     /** The header with {@link CallKeys#enclosing}. */
     static final String ENCLOSING_KEYS = "ha-enclosing-keys";
 
+    /** The header of a call whose caller has a {@link Attempt#slotListener}. Its value has no meaning. */
+    static final String REPORT_SLOT = "ha-report-slot";
+
     private final long id;
     private final Attempt attempt;
     /** Null for an outcome query. */
@@ -109,6 +112,9 @@ final class PendingCall {
         }
         if (!keys.enclosing().isEmpty()) {
             headers.put(ENCLOSING_KEYS, keys.enclosing());
+        }
+        if (attempt.slotListener() != null) {
+            headers.put(REPORT_SLOT, "1");
         }
         if (traced) {
             headers.putAll(attempt.trace().headers());

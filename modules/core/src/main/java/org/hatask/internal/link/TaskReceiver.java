@@ -17,6 +17,7 @@ import org.hatask.internal.execute.CallKeys;
 import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.SlotListener;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.Trace;
@@ -39,10 +40,16 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
     /** Caps the timeout that a caller sends, so that deadlines on the monotonic clock cannot overflow. */
     private static final long MAX_TIMEOUT_MILLIS = TimeUnit.DAYS.toMillis(365);
 
-    /** Handles a call. {@code responder} is called exactly once, either on this thread or later on an executor thread. */
-    void receive(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> responder) {
+    /**
+     * Handles a call.
+     *
+     * @param slotListener used only if the caller has asked for the reports
+     * @param responder called exactly once, either on this thread or later on an executor thread
+     */
+    void receive(
+            Frame.Call call, String callerNode, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
         try {
-            admit(call, callerNode, responder);
+            admit(call, callerNode, slotListener, responder);
         } catch (RuntimeException e) {
             log.error(
                     "Unexpected error before the start of task {} {}#{} from node {}. The call is refused, so the caller "
@@ -56,7 +63,8 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
         }
     }
 
-    private void admit(Frame.Call call, String callerNode, Consumer<Frame.CallResponse> responder) {
+    private void admit(
+            Frame.Call call, String callerNode, SlotListener slotListener, Consumer<Frame.CallResponse> responder) {
         TaskDefinition task = registry.get().find(call.task()).orElse(null);
         if (task == null || !task.signature().text().equals(call.signature())) {
             responder.accept(refused(
@@ -102,7 +110,8 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
                 depth(call.headers()),
                 new CallKeys(
                         call.headers().getOrDefault(PendingCall.KEY, ""),
-                        call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")));
+                        call.headers().getOrDefault(PendingCall.ENCLOSING_KEYS, "")),
+                call.headers().containsKey(PendingCall.REPORT_SLOT) ? slotListener : null);
         CompletableFuture<Outcome> running = new CompletableFuture<>();
         // Attached before the start. Otherwise the link's thread would serialize the result of a fast task.
         running.whenComplete((outcome, error) -> responder.accept(toResponse(call, task, outcome, error)));
@@ -126,6 +135,10 @@ public record TaskReceiver(Supplier<TaskRegistry> registry, TaskCodec codec, Tas
 
     void cancel(Frame.Call call, String callerNode) {
         executor.attempts().cancel(call.taskId(), call.attempt(), "its caller " + callerNode + " stopped waiting");
+    }
+
+    void handBack(Frame.Call call) {
+        executor.attempts().handBack(call.taskId(), call.attempt());
     }
 
     /** Cancels the calls of a caller that has left the cluster and can no longer receive responses. */

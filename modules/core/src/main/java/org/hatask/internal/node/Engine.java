@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
@@ -101,6 +103,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final RetryBudget retryBudget;
     private final NodeChooser chooser;
     private final Dispatcher dispatcher;
+    private final CompletableFuture<TaskRegistry> collectedTasks = new CompletableFuture<>();
 
     /** @param network connects the nodes of one process; null if links use TCP */
     public Engine(
@@ -267,6 +270,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     public void afterSingletonsInstantiated() {
         cluster.role.prepare();
         registrar.collect();
+        collectedTasks.complete(tasks());
         components.scan();
         MethodSecurity.requireUsers(context.getBeanFactory(), tasks().all(), settings.propagateUser());
         context.getBeanProvider(ColdStandby.class)
@@ -297,6 +301,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         Node self = labels.node().withComponents(new NodeComponents(components.groups(), Set.of()));
         cluster.identity.warnAboutDefaults(self, settings.manualElection());
         return self.withTasks(NodeTasks.of(tasks().signatures()))
+                .withSlots(settings.executor().callSlots(tasks().all()))
                 .withLimits(tasks().limits())
                 .withSchedulingOff(!registrar.isSchedulingOn());
     }
@@ -323,6 +328,11 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
      */
     public TaskRegistry tasks() {
         return registrar.registry();
+    }
+
+    /** Passes the tasks of this node to the action as soon as the singletons are created. */
+    public void whenTasksAreKnown(Consumer<TaskRegistry> action) {
+        collectedTasks.thenAccept(action);
     }
 
     public TaskRegistrar registrar() {

@@ -25,15 +25,15 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
 
     /** Returns the report for the next heartbeat of this node. */
     static NodeReport own(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
-        List<NodeReport.RunningTask> running = executor.attempts().summaries().stream()
+        List<NodeReport.RunningTask> running = executor.attempts().oldest(NodeReport.MAX_RUNNING).stream()
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
         return NodeReport.capture(executor.inFlight(), running, stuck.overdue())
-                .withOverloaded(executor.overloadedTasks());
+                .withBusyTasks(executor.overloadedTasks(), executor.fullTasks());
     }
 
-    /** Returns what each node, including this node, last reported about its own overdue and overloaded tasks. */
+    /** Returns what each node, including this node, last reported about its own overdue and busy tasks. */
     static List<HealthReport> latest(
             Node self, TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
@@ -41,11 +41,13 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
             latest.merge(link.incarnation(), link, (a, b) -> a.reportedAt() > b.reportedAt() ? a : b);
         }
         List<HealthReport> reports = new ArrayList<>();
-        reports.add(new HealthReport(self.id(), self.incarnation(), ownStatus.overdue(), executor.overloadedTasks()));
+        reports.add(new HealthReport(
+                self.id(), self.incarnation(), ownStatus.overdue(), executor.overloadedTasks(), executor.fullTasks()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                reports.add(new HealthReport(link.nodeId(), incarnation, report.overdue(), report.overloaded()));
+                reports.add(new HealthReport(
+                        link.nodeId(), incarnation, report.overdue(), report.overloaded(), report.full()));
             }
         });
         return reports;

@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.hatask.internal.cluster.MissingLabels;
@@ -251,6 +252,7 @@ public final class NodeIdentity {
                 zone(),
                 startedAt,
                 /* tasks= */ null,
+                /* slots= */ Map.of(),
                 version(),
                 NodeLinks.BOTH,
                 /* linkUri= */ null,

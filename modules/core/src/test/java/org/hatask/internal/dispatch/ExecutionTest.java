@@ -115,6 +115,7 @@ class ExecutionTest {
     private final RecordingObserver recorder = new RecordingObserver();
     private final KeyQueues keyQueues = new KeyQueues(2);
     private final WaitLimit keyWaitLimit = new WaitLimit();
+    private final CallQueues callQueues = new CallQueues(fitness, () -> nanos);
     private final MissingMasters missingMasters = new MissingMasters(ELECTION_WAIT);
     private final List<Node> leaving = new ArrayList<>();
     private boolean stopped;
@@ -165,6 +166,7 @@ class ExecutionTest {
                 null,
                 CallKeys.NONE,
                 depth,
+                1,
                 callerRemaining);
     }
 
@@ -183,7 +185,8 @@ class ExecutionTest {
                 () -> nanos,
                 budget,
                 keyQueues,
-                keyWaitLimit);
+                keyWaitLimit,
+                callQueues);
     }
 
     private Execution pinnedTo(Node member) {

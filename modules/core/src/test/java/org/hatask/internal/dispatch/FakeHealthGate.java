@@ -32,8 +32,8 @@ public final class FakeHealthGate implements NodeHealthGate {
     }
 
     @Override
-    public int openCalls(Node node, String task) {
-        return 0;
+    public boolean isFull(Node node, String task) {
+        return false;
     }
 
     @Override

@@ -118,7 +118,8 @@ class DrainsTest {
                 "",
                 Trace.NONE,
                 depth,
-                CallKeys.NONE);
+                CallKeys.NONE,
+                null);
         RunningAttempt entry = new RunningAttempt(
                 attempt, () -> new Object[0], () -> 7, this::nanos, definition.isDurable() ? journal : null, nanos());
         if (drains.refusal(self, entry, definition.isDurable(), nanos()) != null) {

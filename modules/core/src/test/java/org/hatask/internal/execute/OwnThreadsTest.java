@@ -117,7 +117,8 @@ class OwnThreadsTest {
                 "",
                 Trace.NONE,
                 depth,
-                new CallKeys(id, ""));
+                new CallKeys(id, ""),
+                null);
     }
 
     private CompletableFuture<Outcome> remote(String method) {
@@ -217,57 +218,6 @@ class OwnThreadsTest {
         }
 
         assertThat(accepted).isEqualTo(places);
-    }
-
-    @Test
-    void aNodeWhoseSlotsAllHangRefusesNewCallsUntilASlotIsFree() {
-        start(DEFAULTS);
-        remote("render");
-        awaitRunningAndQueued(1, 0);
-        nanos.addAndGet(LONG.toNanos());
-        remote("render");
-        awaitRunningAndQueued(2, 0);
-        assertThat(remote("render")).as("only one slot hangs").isNotDone();
-
-        nanos.addAndGet(LONG.toNanos());
-        assertThat(remote("render").getNow(null))
-                .isInstanceOfSatisfying(
-                        Outcome.Refused.class,
-                        refused -> assertThat(refused.refusal()).isEqualTo(Refusal.BUSY));
-        assertThat(executor.submitLocal(attempt("render", 0), blocks)).isDone();
-
-        returns.release();
-        awaitRunningAndQueued(2, 0);
-        assertThat(remote("render")).isNotDone();
-    }
-
-    @Test
-    void callsThatAreAsLongAsUsualDoNotHang() {
-        start(DEFAULTS);
-        CompletableFuture<Outcome> first = remote("render");
-        awaitRunningAndQueued(1, 0);
-        nanos.addAndGet(LONG.toNanos());
-        returns.release();
-        first.join();
-        remote("render");
-        remote("render");
-        awaitRunningAndQueued(2, 0);
-
-        nanos.addAndGet(2 * LONG.toNanos());
-
-        assertThat(remote("render")).isNotDone();
-    }
-
-    @Test
-    void aCallThatHasNoOtherNodeWaitsBehindSlotsThatHang() {
-        start(DEFAULTS);
-        remote("renderOnMaster");
-        remote("renderOnMaster");
-        awaitRunningAndQueued(2, 0);
-
-        nanos.addAndGet(LONG.toNanos());
-
-        assertThat(remote("renderOnMaster")).isNotDone();
     }
 
     @Test

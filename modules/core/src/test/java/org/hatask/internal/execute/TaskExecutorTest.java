@@ -750,7 +750,8 @@ class TaskExecutorTest {
                 "",
                 Trace.NONE,
                 TaskPools.MAX_SHALLOW_DEPTH + 1,
-                CallKeys.NONE);
+                CallKeys.NONE,
+                null);
     }
 
     @Test
@@ -1257,7 +1258,7 @@ class TaskExecutorTest {
         executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
         desk.entered.await();
 
-        List<RunningAttempts.AttemptSummary> running = executor.attempts().summaries();
+        List<RunningAttempts.AttemptSummary> running = executor.attempts().oldest(10);
 
         assertThat(running).hasSize(1);
         assertThat(running.get(0).task()).isEqualTo("bean.hold");

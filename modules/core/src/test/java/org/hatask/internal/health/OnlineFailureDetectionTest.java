@@ -16,6 +16,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
@@ -83,7 +84,8 @@ class OnlineFailureDetectionTest {
     private void reportOverload(String... ids) {
         for (String id : ids) {
             fixture.reports.put(
-                    id, new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name())));
+                    id,
+                    new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name()), Map.of()));
         }
     }
 

@@ -124,7 +124,7 @@ class LinkTest {
 
     @Test
     void aCallCarriesItsTraceHeadersIfTheyFit() throws Exception {
-        Attempt traced = TestTasks.attempt("t").withTrace(Trace.of(HEADERS));
+        Attempt traced = TestTasks.attempt("t").observedBy(Trace.of(HEADERS), null);
         int largest = TestNode.settings(Duration.ofSeconds(1), 1).maxMessageSize() - 100;
 
         link().call(PendingCall.of(9, traced, new byte[1]));

@@ -96,7 +96,7 @@ class TaskObservationsTest {
     }
 
     private static Attempt attempt(Trace trace) {
-        return new Attempt(TASK, "t1", 1, 0, 0, "n1").withTrace(trace);
+        return new Attempt(TASK, "t1", 1, 0, 0, "n1").observedBy(trace, null);
     }
 
     private void callInPlace() {

@@ -1,5 +1,8 @@
 package org.hatask.internal.execute.pool;
 
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -57,10 +60,7 @@ public record ExecutorSettings(
         return Objects.requireNonNullElse(queueCapacity, DEFAULT_QUEUE_CAPACITY);
     }
 
-    /**
-     * Returns how many remote attempts of this light task may wait for a thread. A node queues any number of its own calls, so with a short
-     * queue on the other nodes, it would keep most of a fan-out.
-     */
+    /** Returns how many remote attempts of this light task may wait for a thread. A fan-out of a {@code MASTER} task needs a long queue. */
     public int lightQueueLimit(TaskDefinition task) {
         return queueCapacity == null && ownThreads(task) > 0 ? Integer.MAX_VALUE : maxQueued();
     }
@@ -69,6 +69,19 @@ public record ExecutorSettings(
     public int ownThreads(TaskDefinition task) {
         int slots = task.flow().slots();
         return slots == 0 && task.direct().fansOut() && threads == null && !virtualThreads ? FAN_OUT_THREADS : slots;
+    }
+
+    /** Returns the slots that this node publishes, by task name. A caller sends only that many calls of a task, and keeps the others. */
+    public Map<String, Integer> callSlots(Collection<TaskDefinition> tasks) {
+        Map<String, Integer> slots = new HashMap<>();
+        for (TaskDefinition task : tasks) {
+            int own = ownThreads(task);
+            int count = own == 0 && task.direct().fansOut() && threads != null ? threads : own;
+            if (count > 0 && task.placement().takesAnyNode() && !task.isDurable()) {
+                slots.put(task.name(), count);
+            }
+        }
+        return slots;
     }
 
     int localThreads() {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.hatask.internal.supervision.Untraced;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -107,10 +108,11 @@ public final class FairPool {
         }
     }
 
-    /** Returns the time since the last start of a job, or zero if the task has a free slot. All running jobs are at least that old. */
-    public Duration blockedFor(String task) {
+    /** Returns the tasks without a free slot, with the time since the last start of a job. All running jobs are at least that old. */
+    Map<String, Duration> fullTasks() {
         synchronized (queuesByTask) {
-            return Duration.ofNanos(slots.available(task) > 0 ? 0 : nanoTime.getAsLong() - lastStartNanos);
+            Duration sinceLastStart = Duration.ofNanos(nanoTime.getAsLong() - lastStartNanos);
+            return slots.exhaustedTasks().stream().collect(Collectors.toMap(task -> task, task -> sinceLastStart));
         }
     }
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.execute.pool;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -57,6 +58,11 @@ public final class FairShares {
         int usedByThisTask = used(task);
         long usedByOthers = totalUsed - usedByThisTask;
         return (int) Math.min((capacity - usedByOthers + 1) / 2 - usedByThisTask, Integer.MAX_VALUE);
+    }
+
+    /** Returns the tasks that use their whole share. */
+    synchronized List<String> exhaustedTasks() {
+        return usedByTask.keySet().stream().filter(task -> available(task) <= 0).toList();
     }
 
     /** Returns how many slots no task uses. */

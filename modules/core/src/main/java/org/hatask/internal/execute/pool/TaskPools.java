@@ -2,6 +2,7 @@ package org.hatask.internal.execute.pool;
 
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -15,6 +16,7 @@ import java.util.function.LongSupplier;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Untraced;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -132,6 +134,14 @@ public final class TaskPools {
 
     public Collection<FairPool> pools() {
         return pools.values();
+    }
+
+    /** Returns the tasks that have no free slot in one of their pools, with the time since that pool has started a job. */
+    public Map<String, Duration> fullTasks() {
+        Map<String, Duration> full = new HashMap<>();
+        pools.values()
+                .forEach(pool -> pool.fullTasks().forEach((task, time) -> full.merge(task, time, Durations::max)));
+        return full;
     }
 
     /** Returns how many jobs wait in the pools that tasks share. */

@@ -2,6 +2,7 @@ package org.hatask.internal.execute.pool;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -9,7 +10,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * limit, an overloaded queue starts every call just before its deadline, and no call succeeds.
  *
  * <p>A task is expected to take as long as the shortest of its last three runs. So a single slow run refuses no call, and
- * a single fast run ends the effect of a slow period. Times are monotonic nanoseconds. Thread-safe.
+ * a single fast run ends the effect of a slow period. Where the durations differ between nodes, a <em>task</em> may also
+ * stand for one node. Times are monotonic nanoseconds. Thread-safe.
  */
 public final class WaitLimit {
 
@@ -35,6 +37,11 @@ public final class WaitLimit {
                 (name, runs) -> runs == null
                         ? new LastRuns(0, 0, tookNanos, now)
                         : new LastRuns(runs.second(), runs.latest(), tookNanos, now));
+    }
+
+    /** Forgets the runs of all other tasks. */
+    public void retainOnly(Set<String> tasks) {
+        runsByTask.keySet().retainAll(tasks);
     }
 
     /** Returns whether a call that has waited since {@code since} has too little time left to start. */

@@ -3,6 +3,7 @@ package org.hatask.internal.link.protocol;
 import java.util.Map;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.SlotListener;
 
 /**
  * A unit of the protocol that two nodes speak on an established connection ({@code Link}). One message
@@ -67,6 +68,15 @@ public sealed interface Frame {
 
     /** Requests that a call be cancelled, because the caller no longer waits for the response. */
     record Cancel(long correlationId) implements Frame {}
+
+    /** Reports that a call waits for a slot; see {@link SlotListener#onWaiting}. */
+    record Waiting(long correlationId) implements Frame {}
+
+    /** Requests that a call be refused if it still waits for a slot. Otherwise the request has no effect. */
+    record Recall(long correlationId) implements Frame {}
+
+    /** Reports that the method of a call has returned a pending future; see {@link SlotListener#onReturned}. */
+    record Returned(long correlationId) implements Frame {}
 
     /** Shows that the sender is alive, and carries the sender's report. */
     record Heartbeat(NodeReport report, RoundTripTimestamps timestamps) implements Frame {}

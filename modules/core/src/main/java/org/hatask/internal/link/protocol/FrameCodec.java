@@ -3,8 +3,10 @@ package org.hatask.internal.link.protocol;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.cluster.Partition;
@@ -40,6 +42,9 @@ public final class FrameCodec {
     private static final byte STATISTICS = 13;
     private static final byte GO_AWAY_ACK = 14;
     private static final byte SIGNAL = 15;
+    private static final byte WAITING = 16;
+    private static final byte RECALL = 17;
+    private static final byte RETURNED = 18;
 
     /** The bytes of the length, the type and the correlation id. */
     static final int HEADER_LENGTH = 4 + 1 + 8;
@@ -91,6 +96,12 @@ public final class FrameCodec {
             return out.putLong(cancel.correlationId()).toFrame(CANCEL);
         } else if (frame instanceof Frame.Ask ask) {
             return out.putLong(ask.correlationId()).toFrame(ASK);
+        } else if (frame instanceof Frame.Waiting waiting) {
+            return out.putLong(waiting.correlationId()).toFrame(WAITING);
+        } else if (frame instanceof Frame.Recall recall) {
+            return out.putLong(recall.correlationId()).toFrame(RECALL);
+        } else if (frame instanceof Frame.Returned returned) {
+            return out.putLong(returned.correlationId()).toFrame(RETURNED);
         } else if (frame instanceof Frame.Heartbeat heartbeat) {
             return withTimestamps(encodeHeartbeat(heartbeat.report()), heartbeat.timestamps());
         } else if (frame instanceof Frame.Fragment part) {
@@ -135,6 +146,10 @@ public final class FrameCodec {
         }
         out.putShort(report.overloaded().size());
         report.overloaded().forEach(task -> out.putBlock(encodeName(task, MAX_NAME, "task name")));
+        out.putShort(report.full().size());
+        report.full()
+                .forEach((task, time) ->
+                        out.putBlock(encodeName(task, MAX_NAME, "task name")).putLong(time.toMillis()));
         return out.putLong(report.epoch()).toFrame(HEARTBEAT);
     }
 
@@ -215,6 +230,9 @@ public final class FrameCodec {
             case POLL -> new Frame.Poll();
             case STATISTICS -> new Frame.Statistics(readRemaining(in));
             case ASK -> new Frame.Ask(in.getLong());
+            case WAITING -> new Frame.Waiting(in.getLong());
+            case RECALL -> new Frame.Recall(in.getLong());
+            case RETURNED -> new Frame.Returned(in.getLong());
             case PART -> new Frame.Fragment(readBoolean(in), readRemaining(in));
             default -> throw new MalformedFrameException("an unknown frame type");
         };
@@ -270,12 +288,16 @@ public final class FrameCodec {
         while (overloaded.size() < overloadedCount) {
             overloaded.add(readString(in, MAX_NAME));
         }
+        Map<String, Duration> full = new HashMap<>();
+        for (int left = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of full tasks"); left > 0; left--) {
+            full.put(readString(in, MAX_NAME), Duration.ofMillis(in.getLong()));
+        }
         long epoch = in.getLong();
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
         // Skip the fields that a later version may append.
         in.position(in.limit());
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, epoch),
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, epoch),
                 timestamps);
     }
 

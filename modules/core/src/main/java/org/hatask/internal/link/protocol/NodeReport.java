@@ -2,7 +2,10 @@ package org.hatask.internal.link.protocol;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import org.hatask.internal.health.OverdueTask;
 
 /**
@@ -17,6 +20,7 @@ import org.hatask.internal.health.OverdueTask;
  * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
  * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
  *     {@value #MAX_RUNNING}
+ * @param full the tasks without a free slot, with the time since an attempt has last got one, truncated to {@value #MAX_RUNNING}
  * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
  *     reported
  */
@@ -29,6 +33,7 @@ public record NodeReport(
         List<RunningTask> running,
         List<OverdueTask> overdue,
         List<String> overloaded,
+        Map<String, Duration> full,
         long epoch) {
 
     static final long UNKNOWN_EPOCH = -1;
@@ -40,6 +45,9 @@ public record NodeReport(
         running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
         overdue = List.copyOf(overdue.size() > MAX_RUNNING ? overdue.subList(0, MAX_RUNNING) : overdue);
         overloaded = overloaded.stream().limit(MAX_RUNNING).toList();
+        full = full.entrySet().stream()
+                .limit(MAX_RUNNING)
+                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
     }
 
     /**
@@ -51,7 +59,7 @@ public record NodeReport(
      */
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
-    /** Creates a report with the current uptime, load and heap usage of this JVM, and without overloaded tasks or an epoch. */
+    /** Creates a report with the current uptime, load and heap usage of this JVM, and without busy tasks or an epoch. */
     public static NodeReport capture(int inFlight, List<RunningTask> running, List<OverdueTask> overdue) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         return new NodeReport(
@@ -63,15 +71,18 @@ public record NodeReport(
                 running,
                 overdue,
                 List.of(),
+                Map.of(),
                 UNKNOWN_EPOCH);
     }
 
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
-        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, newEpoch);
+        return new NodeReport(
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, newEpoch);
     }
 
-    public NodeReport withOverloaded(List<String> tasks) {
-        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, tasks, epoch);
+    public NodeReport withBusyTasks(List<String> overloadedTasks, Map<String, Duration> fullTasks) {
+        return new NodeReport(
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloadedTasks, fullTasks, epoch);
     }
 }

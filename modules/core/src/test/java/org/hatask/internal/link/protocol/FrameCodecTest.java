@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -41,7 +42,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), Map.of(), -1),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -53,6 +54,7 @@ class FrameCodecTest {
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
                                 List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
                                 List.of("a", "ü"),
+                                Map.of("ü", Duration.ofSeconds(61)),
                                 7),
                         new Frame.RoundTripTimestamps(1, 2, 3)),
                 new Frame.GoAway(),
@@ -60,6 +62,9 @@ class FrameCodecTest {
                 new Frame.Poll(),
                 new Frame.Statistics(new byte[] {'{', '}'}),
                 new Frame.Ask(7),
+                new Frame.Waiting(9),
+                new Frame.Recall(10),
+                new Frame.Returned(11),
                 new Frame.Notice(new Signal(Signal.Kind.TASKS_DUE, "täsk", 255)),
                 new Frame.Notice(new Signal(Signal.Kind.TASK_FINISHED, "", 0)),
                 new Frame.Fragment(false, new byte[] {1, 2}),
@@ -159,7 +164,7 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), 8),
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), Map.of(), 8),
                 new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 

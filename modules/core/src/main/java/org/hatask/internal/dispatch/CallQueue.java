@@ -1,0 +1,307 @@
+package org.hatask.internal.dispatch;
+
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.hatask.internal.balance.RoleRouter;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.SlotListener;
+import org.hatask.internal.execute.pool.WaitLimit;
+import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.SlotUse;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps this node's calls of one task at the caller until a node has room, so that each call goes to the next free slot. The {@linkplain
+ * org.hatask.internal.dispatch package} defines the terms.
+ *
+ * <p>The queue chooses no node. It lets the first call of each {@linkplain WaitingLines line} search for one, and wakes that call when a
+ * place becomes free. A call holds a {@link Ticket} during its search, and a {@link Place} from then on.
+ *
+ * <p>Has no thread. Times are monotonic nanoseconds. The monitor of this object guards all state, and no call is woken under it.
+ */
+final class CallQueue {
+
+    /** How often the first call of a line searches without being woken, for example to find a new or a recovered node. */
+    static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+
+    /** How long a call waits on its node before it counts as overtaken. A shorter wait is not worth sending the arguments again. */
+    private static final Duration PATIENCE_ON_NODE = Duration.ofSeconds(1);
+
+    private final String task;
+    private final NodeHealthGate health;
+    private final LongSupplier nanoTime;
+    private final WaitingLines lines = new WaitingLines();
+
+    /** By incarnation. */
+    private final Map<String, NodeWindow> windows = new HashMap<>();
+
+    /** Has the durations of the task by incarnation, so that one slow or hanging node does not fail the calls that wait for the others. */
+    private final WaitLimit waitLimit = new WaitLimit();
+
+    private volatile int waiting;
+    private volatile long waitingSince;
+
+    /** Counts the wake-ups, so that a call notices one that happens between its search and its wait. */
+    private volatile long wakeUps;
+
+    private volatile @Nullable Long lastFullAt;
+
+    CallQueue(String task, NodeHealthGate health, LongSupplier nanoTime) {
+        this.task = task;
+        this.health = health;
+        this.nanoTime = nanoTime;
+    }
+
+    /** @param since when the call began to search for a node */
+    Ticket newTicket(long callerThread, long since) {
+        return new Ticket(callerThread, since);
+    }
+
+    synchronized void retainNodes(Set<String> incarnations) {
+        windows.keySet().retainAll(incarnations);
+        waitLimit.retainOnly(incarnations);
+    }
+
+    private NodeWindow window(Node node) {
+        return windows.computeIfAbsent(node.incarnation(), incarnation -> new NodeWindow());
+    }
+
+    private boolean hasRoom(Node node, long now) {
+        return window(node).hasRoom(node.slotsOf(task), now);
+    }
+
+    private boolean isContended(Node node, long now) {
+        return window(node).isContended(health.isFull(node, task), now);
+    }
+
+    private void wakeFirstCalls() {
+        List<CompletableFuture<Void>> signals;
+        synchronized (this) {
+            countWakeUp();
+            signals = waiting == 0 ? List.of() : lines.wakeSignals();
+        }
+        signals.forEach(signal -> signal.complete(null));
+    }
+
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The caller holds the monitor.
+    private void countWakeUp() {
+        wakeUps++;
+    }
+
+    /** The position of one attempt in the queue. Only one thread at a time uses a ticket. */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The counter changes under the monitor.
+    final class Ticket {
+
+        private final long callerThread;
+        private final long since;
+        private WaitingLines.@Nullable Entry entry;
+        private long seenWakeUps;
+        private boolean hasWaited;
+
+        private Ticket(long callerThread, long since) {
+            this.callerThread = callerThread;
+            this.since = since;
+        }
+
+        /** Returns whether the call may search for a node now, because no call before it could use the same nodes. */
+        boolean hasTurn(Set<String> avoidedNodes, long now) {
+            seenWakeUps = wakeUps;
+            if (waiting == 0) {
+                return true;
+            }
+            synchronized (CallQueue.this) {
+                return (entry == null && !lines.hasLine(avoidedNodes)) || lines.isFirst(enter(avoidedNodes, now));
+            }
+        }
+
+        /** Returns a future that completes when the call should search again. The call stays in the queue until {@link #leave}. */
+        CompletableFuture<Void> await(Set<String> avoidedNodes, long now) {
+            synchronized (CallQueue.this) {
+                WaitingLines.Entry own = enter(avoidedNodes, now);
+                return seenWakeUps != wakeUps && lines.isFirst(own)
+                        ? CompletableFuture.completedFuture(null)
+                        : own.newWakeSignal();
+            }
+        }
+
+        private WaitingLines.Entry enter(Set<String> avoidedNodes, long now) {
+            if (entry == null) {
+                entry = lines.add(avoidedNodes, callerThread, since);
+                hasWaited = true;
+                waitingSince = waiting == 0 ? now : waitingSince;
+                waiting++;
+            }
+            return entry;
+        }
+
+        /** Leaves the queue, and passes the turn on. May be called repeatedly. */
+        void leave() {
+            if (entry != null) {
+                synchronized (CallQueue.this) {
+                    lines.remove(entry);
+                    waiting--;
+                }
+                entry = null;
+                wakeFirstCalls();
+            }
+        }
+
+        boolean hasWaited() {
+            return hasWaited;
+        }
+
+        /** Records that there are nodes for the task, but that none has room. */
+        void recordAllFull(long now) {
+            lastFullAt = now;
+        }
+
+        /** Returns the later of this time and the last {@link #recordAllFull} of any call. */
+        long notBeforeAllFull(long time) {
+            Long full = lastFullAt;
+            return full != null && full - time > 0 ? full : time;
+        }
+
+        /** Removes the nodes on which the call can no longer finish. A call that has not waited may use all nodes. */
+        List<Node> inTime(List<Node> nodes, long deadline, long now) {
+            return RoleRouter.filter(
+                    nodes, node -> !hasWaited || !waitLimit.isReached(node.incarnation(), since, deadline, now));
+        }
+
+        /**
+         * Returns the nodes with room. The contended nodes are the last choice, on which the call waits among the calls of other callers.
+         *
+         * @param leftNodes the incarnations of the nodes to which the call does not return while they are contended
+         */
+        List<Node> withRoom(List<Node> nodes, Set<String> leftNodes, long now) {
+            synchronized (CallQueue.this) {
+                List<Node> withRoom = RoleRouter.filter(nodes, node -> hasRoom(node, now));
+                List<Node> uncontended = RoleRouter.filter(withRoom, node -> !isContended(node, now));
+                return uncontended.isEmpty()
+                        ? RoleRouter.filter(withRoom, node -> !leftNodes.contains(node.incarnation()))
+                        : uncontended;
+            }
+        }
+
+        /**
+         * Occupies a place on the node, or returns null if another call has just taken the last one.
+         *
+         * @param usableNodes supplies, on any thread, the nodes to which the attempt could move
+         */
+        @Nullable
+        Place tryOccupy(Node node, Supplier<List<Node>> usableNodes, long now) {
+            synchronized (CallQueue.this) {
+                if (!hasRoom(node, now)) {
+                    return null;
+                }
+                window(node).occupy();
+                return new Place(node, window(node), usableNodes, hasWaited, now);
+            }
+        }
+    }
+
+    /** The place of one attempt on its node. Thread-safe. */
+    final class Place implements SlotListener, SlotUse {
+
+        private final Node node;
+        private final NodeWindow window;
+        private final Supplier<List<Node>> usableNodes;
+        private final long sentAt;
+        private volatile boolean hasWaited;
+        private volatile long runningSince;
+        private boolean isFree;
+
+        private Place(Node node, NodeWindow window, Supplier<List<Node>> usableNodes, boolean hasWaited, long now) {
+            this.node = node;
+            this.window = window;
+            this.usableNodes = usableNodes;
+            this.hasWaited = hasWaited;
+            this.sentAt = now;
+            this.runningSince = now;
+        }
+
+        /** Asks for the attempt back only if another node would serve it sooner. Otherwise it keeps its position on the node. */
+        @Override
+        public boolean onWaiting() {
+            long now = nanoTime.getAsLong();
+            hasWaited = true;
+            runningSince = now + WAIT_REPORT_INTERVAL.toNanos();
+            List<Node> others = RoleRouter.filter(usableNodes.get(), other -> !other.isSameProcessAs(node));
+            synchronized (CallQueue.this) {
+                window.onWaitingCall(now);
+                return others.stream().anyMatch(other -> hasFreeSlot(other, now) || hasOvertaken(other, now));
+            }
+        }
+
+        private boolean hasFreeSlot(Node other, long now) {
+            return !lines.hasLine(Set.of()) && hasRoom(other, now) && !isContended(other, now);
+        }
+
+        /** While calls wait at the caller, they take each free place at once, so a free slot alone would never move this attempt. */
+        private boolean hasOvertaken(Node other, long now) {
+            return now - sentAt >= PATIENCE_ON_NODE.toNanos() && window(other).hasCompletedCallFromAfter(sentAt);
+        }
+
+        @Override
+        public void onReturned() {
+            free(Outcome.OutcomeKind.SUCCEEDED, nanoTime.getAsLong());
+        }
+
+        void finish(Outcome outcome, long now) {
+            if (outcome.showsDuration()) {
+                waitLimit.recordRun(node.incarnation(), Math.max(0, now - runningSince), now);
+            }
+            free(outcome.kind(), now);
+        }
+
+        private void free(Outcome.OutcomeKind end, long now) {
+            synchronized (CallQueue.this) {
+                if (isFree) {
+                    return;
+                }
+                isFree = true;
+                if (end == Outcome.OutcomeKind.SUCCEEDED) {
+                    window.onSuccess(sentAt, now, waiting > 0);
+                } else if (waiting > 0
+                        && (end == Outcome.OutcomeKind.CANCELLED || end == Outcome.OutcomeKind.REFUSED)) {
+                    // Otherwise a loop that cancels a fan-out, or a node that refuses, would start one waiting call
+                    // after the other.
+                    window.closePlace(POLL_INTERVAL, now);
+                }
+                window.free(waiting > 0);
+            }
+            wakeFirstCalls();
+        }
+
+        @Override
+        public int slots() {
+            return node.slotsOf(task);
+        }
+
+        @Override
+        public boolean hasWaited() {
+            return hasWaited;
+        }
+
+        @Override
+        public long runningSince() {
+            return runningSince;
+        }
+
+        @Override
+        public int waitingCalls() {
+            return waiting;
+        }
+
+        @Override
+        public long waitingFor(long now) {
+            return Math.max(runningSince - now > 0 ? now - sentAt : 0, waiting > 0 ? now - waitingSince : 0);
+        }
+    }
+}
