@@ -25,7 +25,7 @@ public record DirectSettings(Duration timeout, Duration slowAfter, boolean slowA
         return slowAfterIsSet ? slowAfter : Durations.max(slowAfter, SLOW_AFTER_ALONE);
     }
 
-    static DirectSettings read(Declaration task, TaskDefaults defaults, boolean isOrdered) {
+    static DirectSettings read(TaskMethod task, TaskDefaults defaults, boolean isOrdered) {
         Duration timeout = task.timeout();
         Duration slowAfter = task.slowAfter();
         return new DirectSettings(

@@ -13,7 +13,7 @@ import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and validates the priority, the limit and the slots of one task. {@link DeclaredLimits} makes the checks that involve several tasks. */
-record FlowDeclaration(Declaration task) {
+record FlowDeclaration(TaskMethod task) {
 
     private static final int MAX_NAME_LENGTH = 100;
     private static final int MAX_SLOTS = 100_000;

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param limit the limit from the annotation and {@code ha.tasks} of this task alone; null if there is none. {@link TaskRegistry#limits}
  *     adds the values of {@code ha.limits} and of the other tasks that share the limit
  * @param keyParameter the index of the parameter with {@link org.hatask.TaskKey}, or {@link BalanceSettings#NO_KEY}
- * @param slots the slots that belong to this task alone; 0 if the task uses the shared slots. Direct calls and runs each get that many
+ * @param slots the slots that belong to this task alone; 0 if the task uses the shared slots. Direct calls and runs
+ *     each get that many
  */
 public record FlowSettings(int priority, @Nullable TaskLimit limit, int keyParameter, int slots) {
 

@@ -61,7 +61,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
      * @param partitions the configured partition counts, by group; null if the topology has no groups
      */
     static Placement read(
-            Declaration task,
+            TaskMethod task,
             Type result,
             Role role,
             Balance defaultBalance,
@@ -84,7 +84,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
     }
 
     /** Rejects the settings that contradict one direct call on every node. */
-    private static void checkForAllNodes(Declaration task) {
+    private static void checkForAllNodes(TaskMethod task) {
         task.refuseForAllNodes(
                 task.method().getReturnType() != void.class,
                 "does not return void, and one call cannot return the results of several nodes",
@@ -110,7 +110,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
      * master each. Returns an empty string for the master of the cluster. An empty group in the configuration
      * overrides the annotation.
      */
-    private static String group(Declaration task, Role role, @Nullable Map<String, Integer> partitions) {
+    private static String group(TaskMethod task, Role role, @Nullable Map<String, Integer> partitions) {
         String group = task.override().group() != null
                 ? task.override().group()
                 : task.resolve(task.annotation().group());
@@ -153,7 +153,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         return group;
     }
 
-    private static void checkSkippable(Declaration task, Type result) {
+    private static void checkSkippable(TaskMethod task, Type result) {
         boolean hasNoResult = result == void.class || result == Void.class || KotlinFunctions.isUnit(result);
         if (!hasNoResult && task.method().getReturnType() != Optional.class) {
             throw task.invalid(
@@ -163,7 +163,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         }
     }
 
-    private static Set<String> requires(Declaration task) {
+    private static Set<String> requires(TaskMethod task) {
         List<String> declared = requireNonNullElse(
                 task.override().requires(), List.of(task.annotation().requires()));
         Set<String> labels = Labels.parse(declared.stream().map(task.placeholders()));
@@ -171,7 +171,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         return labels;
     }
 
-    private static BalanceSettings balance(Declaration task, Role role, Balance defaultBalance) {
+    private static BalanceSettings balance(TaskMethod task, Role role, Balance defaultBalance) {
         Balance declared =
                 requireNonNullElse(task.override().balance(), task.annotation().balance());
         Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
@@ -194,7 +194,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
     }
 
     /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
-    private static void checkNotBalanced(Declaration task, Balance declared) {
+    private static void checkNotBalanced(TaskMethod task, Balance declared) {
         if (declared != Balance.DEFAULT) {
             throw task.invalid(
                     "is a durable task with balance = " + declared

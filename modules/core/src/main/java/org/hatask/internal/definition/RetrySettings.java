@@ -54,7 +54,7 @@ public record RetrySettings(
                 : this;
     }
 
-    static RetrySettings read(Declaration task, TaskDefaults defaults) {
+    static RetrySettings read(TaskMethod task, TaskDefaults defaults) {
         Retry declared = task.annotation().retry();
         NodeLoss onNodeLoss = requireNonNullElse(
                 task.override().onNodeLoss(), task.annotation().onNodeLoss());
@@ -93,7 +93,7 @@ public record RetrySettings(
     }
 
     private static @Nullable Duration pause(
-            Declaration task, String attribute, @Nullable Duration configured, String declared) {
+            TaskMethod task, String attribute, @Nullable Duration configured, String declared) {
         String text = task.resolve(declared);
         Duration pause = configured != null || text.isEmpty() ? configured : task.parseDuration(attribute, text);
         if (pause != null) {

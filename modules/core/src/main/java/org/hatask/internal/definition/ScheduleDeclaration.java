@@ -33,12 +33,12 @@ final class ScheduleDeclaration {
     /** A longer time means "never". {@code Long.MAX_VALUE} nanoseconds are 292 years. */
     private static final Duration LONGEST = ChronoUnit.CENTURIES.getDuration();
 
-    private final Declaration declaration;
+    private final TaskMethod source;
     private final List<Timing> timings = new ArrayList<>();
     private Duration initialDelay = Duration.ZERO;
 
-    ScheduleDeclaration(Declaration declaration) {
-        this.declaration = declaration;
+    ScheduleDeclaration(TaskMethod source) {
+        this.source = source;
     }
 
     /** @param expressions resolves placeholders and expressions; null to leave out the timings */
@@ -47,8 +47,8 @@ final class ScheduleDeclaration {
             readTimings(expressions);
         }
         Misfire misfire = Objects.requireNonNullElse(
-                declaration.override().misfire(), declaration.annotation().misfire());
-        return new ScheduleSettings(declaration.scheduled(), timings, initialDelay, misfire);
+                source.override().misfire(), source.annotation().misfire());
+        return new ScheduleSettings(source.scheduled(), timings, initialDelay, misfire);
     }
 
     /** Reads the annotations. As in Spring, those of an overridden method do not count. */
@@ -58,9 +58,9 @@ final class ScheduleDeclaration {
         StringValueResolver once = text -> values.computeIfAbsent(
                 text, key -> Objects.requireNonNullElse(expressions.resolveStringValue(key), ""));
         for (Scheduled scheduled :
-                AnnotatedElementUtils.getMergedRepeatableAnnotations(declaration.method(), Scheduled.class)) {
+                AnnotatedElementUtils.getMergedRepeatableAnnotations(source.method(), Scheduled.class)) {
             if (StringUtils.hasText(scheduled.scheduler())) {
-                throw declaration.invalid(
+                throw source.invalid(
                         "has @Scheduled(scheduler = \"" + scheduled.scheduler()
                                 + "\"), but HA Task does not use Spring's schedulers.",
                         "Remove scheduler. To keep several jobs from overlapping, give each the same"
@@ -69,7 +69,7 @@ final class ScheduleDeclaration {
             new SpringReader().tasksOf(scheduled, once).forEach(task -> add(task, scheduled, values));
         }
         if (timings.size() > 1 && timings.stream().anyMatch(timing -> timing.cron() == null)) {
-            throw declaration.invalid(
+            throw source.invalid(
                     "has a fixed rate or delay beside another @Scheduled, but a task has only one next run.",
                     "Use only cron expressions, or give each @Scheduled a method of its own.");
         }
@@ -88,7 +88,7 @@ final class ScheduleDeclaration {
             timings.add(new TimingValue(null, null, isRate ? interval : null, isRate ? null : interval));
             initialDelay = repeated.getInitialDelayDuration();
         } else {
-            throw declaration.invalid(
+            throw source.invalid(
                     "has @Scheduled without a cron expression or an interval of 1ms to 100 years, or with an initial delay of more than 100 years.",
                     "To run the method once at each startup, remove @HaTask. To run it once on each new master, also"
                             + " annotate its bean with @MasterOnly. To switch the job off, set only cron = \"-\".");
@@ -112,10 +112,10 @@ final class ScheduleDeclaration {
             } catch (RuntimeException | NoSuchMethodException e) {
                 String problem = String.valueOf(
                         NestedExceptionUtils.getMostSpecificCause(e).getMessage());
-                throw declaration.invalid(
+                throw source.invalid(
                         "has an invalid schedule. "
                                 + problem.replace(
-                                        "'toString'", "'" + declaration.method().getName() + "'"),
+                                        "'toString'", "'" + source.method().getName() + "'"),
                         "Use a form such as @Scheduled(cron = \"0 30 2 * * *\", zone = \"Europe/Berlin\") or"
                                 + " @Scheduled(fixedDelayString = \"30s\"). With a cold standby, an expression cannot call a @MasterOnly bean.");
             }

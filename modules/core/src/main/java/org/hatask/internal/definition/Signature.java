@@ -47,7 +47,7 @@ public record Signature(
     }
 
     /** Reads the signature, and checks that calls can be intercepted and that their values are serializable. */
-    static Signature read(Declaration task, StateFormat format) {
+    static Signature read(TaskMethod task, StateFormat format) {
         Method method = task.method();
         KotlinFunctions.check(task.where(), task.beanClass(), method);
         checkInterceptable(task);
@@ -71,7 +71,7 @@ public record Signature(
         return new Signature(task.beanName(), method, parameters, result, text, async || suspends);
     }
 
-    private static void checkInterceptable(Declaration task) {
+    private static void checkInterceptable(TaskMethod task) {
         int modifiers = task.method().getModifiers();
         String kind = Modifier.isPrivate(modifiers)
                 ? "private"
@@ -94,7 +94,7 @@ public record Signature(
      * Rejects a stream such as a {@code Flux}, which would have to stay open between two nodes. Spring subscribes to
      * any reactive result of a scheduled method, but a run subscribes only to a {@code Mono}.
      */
-    private static void checkReactive(Declaration task) {
+    private static void checkReactive(TaskMethod task) {
         Class<?> result = task.method().getReturnType();
         if (result != Mono.class && Publisher.class.isAssignableFrom(result)) {
             throw task.invalid(
@@ -114,7 +114,7 @@ public record Signature(
      * Rejects a durable task that returns a plain value. Its caller cannot block for the
      * value, because the task may finish long after the caller has stopped.
      */
-    private static void checkDurableResult(Declaration task) {
+    private static void checkDurableResult(TaskMethod task) {
         Class<?> result = task.method().getReturnType();
         if (result != void.class
                 && !KotlinFunctions.isSuspending(task.method())
@@ -135,11 +135,11 @@ public record Signature(
     }
 
     /** Returns whether the method returns the plain {@code Future} that {@code @Async} methods often declare. */
-    private static boolean returnsAsyncFuture(Declaration task) {
+    private static boolean returnsAsyncFuture(TaskMethod task) {
         return task.method().getReturnType() == Future.class && task.hasAsync();
     }
 
-    private static List<Type> parameterTypes(Declaration task, StateFormat format) {
+    private static List<Type> parameterTypes(TaskMethod task, StateFormat format) {
         List<Type> types = new ArrayList<>();
         Type[] declared = KotlinFunctions.parameterTypes(task.method());
         for (int i = 0; i < declared.length; i++) {
@@ -150,7 +150,7 @@ public record Signature(
         return types;
     }
 
-    private static Type resultType(Declaration task, StateFormat format, boolean async) {
+    private static Type resultType(TaskMethod task, StateFormat format, boolean async) {
         Type declared = GenericTypeResolver.resolveType(KotlinFunctions.returnType(task.method()), task.beanClass());
         if (!async && Future.class.isAssignableFrom(task.method().getReturnType())) {
             throw task.invalid(
@@ -164,7 +164,7 @@ public record Signature(
         return type;
     }
 
-    private static void requireSerializable(Declaration task, StateFormat format, String label, Type type) {
+    private static void requireSerializable(TaskMethod task, StateFormat format, String label, Type type) {
         String problem = format.findProblem(label, type);
         if (problem != null) {
             throw task.invalid(
@@ -174,7 +174,7 @@ public record Signature(
         }
     }
 
-    private static void refuseCredentials(Declaration task, StateFormat format, String label, Type type) {
+    private static void refuseCredentials(TaskMethod task, StateFormat format, String label, Type type) {
         for (Class<?> declared : format.declaredClasses(type)) {
             if (CredentialTypes.includes(declared)) {
                 throw task.invalid(

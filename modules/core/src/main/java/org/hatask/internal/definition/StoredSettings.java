@@ -24,7 +24,7 @@ public record StoredSettings(
         @Nullable String then,
         @Nullable String onFailure) {
 
-    static StoredSettings read(Declaration task) {
+    static StoredSettings read(TaskMethod task) {
         TaskOverride override = task.override();
         HaTask annotation = task.annotation();
         Duration retention = task.resolveDuration("retention", override.retention(), annotation.retention());
@@ -45,7 +45,7 @@ public record StoredSettings(
     }
 
     /** Returns the name of another task, or null for none. An empty name in the configuration overrides the annotation. */
-    private static @Nullable String taskName(Declaration task, @Nullable String configured, String annotated) {
+    private static @Nullable String taskName(TaskMethod task, @Nullable String configured, String annotated) {
         String other = configured != null ? configured : task.resolve(annotated);
         return other.isBlank() ? null : other.strip();
     }

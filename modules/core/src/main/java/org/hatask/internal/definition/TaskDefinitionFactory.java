@@ -29,7 +29,7 @@ import org.springframework.util.StringValueResolver;
 /**
  * Builds task definitions from the {@link HaTask} annotations of a bean's class, with placeholders and configuration
  * applied. This class finds the methods. Each group of settings reads and checks its own values from a {@link
- * Declaration}. Thread-safe.
+ * TaskMethod}. Thread-safe.
  */
 public final class TaskDefinitionFactory {
 
@@ -117,19 +117,19 @@ public final class TaskDefinitionFactory {
         Map<Method, TaskDefinition> tasks = new LinkedHashMap<>();
         annotatedMethods(beanClass)
                 .forEach((method, found) ->
-                        tasks.put(method, definition(declaration(beanName, beanClass, method, found), expressions)));
+                        tasks.put(method, definition(taskMethod(beanName, beanClass, method, found), expressions)));
         return tasks;
     }
 
-    private Declaration declaration(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
+    private TaskMethod taskMethod(String beanName, Class<?> beanClass, Method method, FoundAnnotation found) {
         String declared = placeholders.apply(found.annotation().name());
         String prefix = declared.isBlank() ? beanName : declared;
         String name = found.onMethod() && !declared.isBlank() ? declared : prefix + "." + KotlinFunctions.name(method);
         TaskOverride override = requireNonNullElse(overrides.apply(name), TaskOverride.NONE);
-        return new Declaration(name, beanName, beanClass, method, found.annotation(), override, placeholders);
+        return new TaskMethod(name, beanName, beanClass, method, found.annotation(), override, placeholders);
     }
 
-    private TaskDefinition definition(Declaration task, @Nullable StringValueResolver expressions) {
+    private TaskDefinition definition(TaskMethod task, @Nullable StringValueResolver expressions) {
         if (!OneLine.isClean(task.name())) {
             throw task.invalid(
                     "has a control character in its task name '" + OneLine.of(task.name()) + "'.",

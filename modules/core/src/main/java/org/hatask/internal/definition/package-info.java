@@ -1,7 +1,7 @@
 /**
  * Reads and checks the declarations of tasks at startup. A <em>definition</em> is the immutable result of a method's
- * annotations, the properties that override them, and the defaults. A <em>declaration</em> holds the method, its annotation and
- * those properties. The <em>registry</em> holds the definitions of this node.
+ * annotations, the properties that override them, and the defaults. The <em>registry</em> holds the definitions of this
+ * node.
  */
 @NullMarked
 package org.hatask.internal.definition;

@@ -293,10 +293,8 @@ final class NodeSearch {
         String why = Stream.of(incompatibilities, lastObstacle == null ? "" : lastObstacle)
                 .filter(text -> !text.isEmpty())
                 .collect(Collectors.joining("; "));
-        return call.rejected("No node"
-                + (task.placement().role() == Role.ANY
-                        ? ""
-                        : " with the role " + task.placement().role())
+        Role role = task.placement().role();
+        return call.rejected("No node" + (role == Role.ANY ? "" : " with the role " + role)
                 + " can execute task " + task + " (" + call.id() + "): " + why
                 + (incompatibilities.isEmpty() ? "" : ". Deploy the same version of the application on these nodes."));
     }

@@ -393,19 +393,16 @@ public final class TaskExecutor implements AutoCloseable {
                     .computeIfAbsent(runningAttempt.task(), name -> new RecentDurations(DURATIONS_KEPT))
                     .add(tookNanos);
         }
-        TaskDefinition task = runningAttempt.details().task();
+        Attempt attempt = runningAttempt.details();
         // A timeout expires at the caller first, and then reaches the method a little early, as a cancellation.
         boolean timedOut = outcome instanceof Outcome.Cancelled
-                && runningAttempt
-                                .remaining()
-                                .compareTo(runningAttempt.details().timeout().dividedBy(10))
-                        < 0;
+                && runningAttempt.remaining().compareTo(attempt.timeout().dividedBy(10)) < 0;
         Outcome reported = timedOut ? new Outcome.Unknown("the caller timed out", true) : outcome;
         if (reported.showsDuration()) {
-            waitLimit.recordRun(task.name(), tookNanos, nanoTime.getAsLong());
+            waitLimit.recordRun(runningAttempt.task(), tookNanos, nanoTime.getAsLong());
         }
         if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
-            runListener.finished(runningAttempt.details(), reported, tookNanos);
+            runListener.finished(attempt, reported, tookNanos);
         }
         attempts.finish(runningAttempt, outcome);
     }

@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.ScheduleSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.worker.IndependentActions;
@@ -166,12 +167,8 @@ final class DeclaredSchedules {
         }
         takenOver.add(task.name());
         if (schedule == null) {
-            create(
-                    task,
-                    Timetable.create(
-                            task.schedule().timings(),
-                            tasks.now(),
-                            task.schedule().initialDelay()));
+            ScheduleSettings declared = task.schedule();
+            create(task, Timetable.create(declared.timings(), tasks.now(), declared.initialDelay()));
             return;
         }
         Schedule declared = declare(task, schedule);

@@ -15,13 +15,13 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /**
- * The inputs from which the settings of one task are read.
+ * One annotated method of a bean, with its properties. The parts of a {@link TaskDefinition} are read from it.
  *
  * @param name the name of the task in the cluster
  * @param override the properties of this task below {@code ha.tasks}
  * @param placeholders resolves <code>${…}</code>
  */
-record Declaration(
+record TaskMethod(
         String name,
         String beanName,
         Class<?> beanClass,
