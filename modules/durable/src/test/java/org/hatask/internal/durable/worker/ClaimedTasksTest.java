@@ -8,8 +8,11 @@ import static org.mockito.Mockito.when;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.hatask.Delivery;
+import org.hatask.HaTask;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,15 +20,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClaimedTasksTest {
 
-    private final TaskDefinition mail = mock();
+    static class Jobs {
+        @HaTask(name = "mail", delivery = Delivery.DURABLE)
+        public void mail() {}
+    }
+
+    private final TaskDefinition mail = Tasks.of(Jobs.class, "mail");
     private final ClaimedTasks tasks = new ClaimedTasks(1, name -> false, name -> null, Map.of(), id -> false);
     private final ClaimedTask first = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
     private final ClaimedTask second = new ClaimedTask("w.1", mail, mock(), 0, 0, List.of());
 
     @BeforeEach
     void claimTwoTasksForOneSlot() {
-        when(mail.name()).thenReturn("mail");
-
         tasks.add(List.of(first));
         tasks.add(List.of(second));
         assertThat(tasks.assignSlot()).isSameAs(first);
