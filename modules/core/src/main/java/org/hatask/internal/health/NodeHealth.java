@@ -438,7 +438,8 @@ public final class NodeHealth implements NodeHealthGate {
                     && hangingTasks.hangsOnOneNode(task, time, now)
                     && !breaker.times(task).hasSucceededSince(now - TimeUnit.NANOSECONDS.convert(time))) {
                 breaker.quarantine(
-                        "all slots of task " + task + " have been taken for " + Durations.format(time.withNanos(0))
+                        "all slots of task " + task + " have been taken for "
+                                + Durations.format(Duration.ofSeconds(time.toSeconds()))
                                 + ", while the task succeeds on other nodes. If such long calls are normal, set the task's slowAfter");
             }
         });
