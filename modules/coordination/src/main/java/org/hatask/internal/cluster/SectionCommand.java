@@ -95,7 +95,7 @@ public record SectionCommand(
                     .collect(Collectors.toMap(SectionCommand::category, SectionCommand::size, Integer::sum));
             all.remove(Collections.max(
                     all.subList(0, all.size() - 1),
-                    Comparator.comparing(entry -> sizes.getOrDefault(entry.category(), 0))));
+                    Comparator.comparingInt(entry -> sizes.getOrDefault(entry.category(), 0))));
         }
         return all;
     }
