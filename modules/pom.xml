@@ -30,6 +30,12 @@
     <module>bom</module>
   </modules>
 
+  <properties>
+    <!-- Modules that import Jackson set this to "package". See docs/development/adr/0053-jackson-is-relocated.md. -->
+    <relocation.phase>none</relocation.phase>
+    <relocation.subpackage/>
+  </properties>
+
   <build>
     <pluginManagement>
       <plugins>
@@ -64,6 +70,61 @@
             <patience.poll-interval>PT0.025S</patience.poll-interval>
           </systemPropertyVariables>
         </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-shade-plugin</artifactId>
+        <version>3.6.2</version>
+        <configuration>
+          <createDependencyReducedPom>false</createDependencyReducedPom>
+          <relocations>
+            <relocation>
+              <pattern>com.fasterxml.jackson${relocation.subpackage}</pattern>
+              <!-- Outside of org.hatask, so that the codec treats these classes as a library. -->
+              <shadedPattern>shaded.hatask.jackson${relocation.subpackage}</shadedPattern>
+            </relocation>
+          </relocations>
+        </configuration>
+        <executions>
+          <!-- Makes the classes in the jar refer to the copy in ha-jackson. Adds no library to the jar. -->
+          <execution>
+            <id>relocate</id>
+            <goals>
+              <goal>shade</goal>
+            </goals>
+            <phase>${relocation.phase}</phase>
+            <configuration>
+              <artifactSet>
+                <includes>
+                  <include>${project.groupId}:${project.artifactId}</include>
+                </includes>
+              </artifactSet>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <version>3.2.0</version>
+        <executions>
+          <!-- The relocation rewrites even an unchanged jar. With the new date, every build would compile the other modules again. -->
+          <execution>
+            <id>keep-date</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>${relocation.phase}</phase>
+            <configuration>
+              <target>
+                <touch>
+                  <fileset file="${project.build.directory}/original-${project.build.finalName}.jar"/>
+                  <globmapper from="original-*" to="${project.build.directory}/*"/>
+                </touch>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
     </plugins>
   </build>

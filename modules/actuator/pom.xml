@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.hatask.actuator</module.name>
+    <relocation.phase>package</relocation.phase>
   </properties>
 
   <dependencies>
@@ -50,6 +51,17 @@
     <dependency>
       <groupId>org.springframework.security</groupId>
       <artifactId>spring-security-web</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -14,6 +14,9 @@
 
   <properties>
     <module.name>org.hatask.codec</module.name>
+    <relocation.phase>package</relocation.phase>
+    <!-- The relocation also changes strings, and JsonNodeShape has the name of a class in the application's databind. -->
+    <relocation.subpackage>.core</relocation.subpackage>
   </properties>
 
   <dependencies>
@@ -36,6 +39,12 @@
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.hatask.coordination</module.name>
+    <relocation.phase>package</relocation.phase>
   </properties>
 
   <dependencies>
@@ -32,6 +33,17 @@
     <dependency>
       <groupId>org.hatask</groupId>
       <artifactId>ha-jackson</artifactId>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 

@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.hatask.core</module.name>
+    <relocation.phase>package</relocation.phase>
     <forkCount>${test.forks}</forkCount>
   </properties>
 
@@ -94,6 +95,12 @@
     <dependency>
       <groupId>org.springframework.security</groupId>
       <artifactId>spring-security-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

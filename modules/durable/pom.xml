@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.hatask.durable</module.name>
+    <relocation.phase>package</relocation.phase>
   </properties>
 
   <dependencies>
@@ -35,6 +36,17 @@
     <dependency>
       <groupId>org.hibernate.orm</groupId>
       <artifactId>hibernate-core</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
+      <groupId>com.fasterxml.jackson.datatype</groupId>
+      <artifactId>jackson-datatype-jsr310</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -30,34 +30,28 @@
     </dependency>
   </dependencies>
 
-  <!-- Puts the copy into target/classes, where other modules find it even if the build ends before the phase "package". -->
+  <!--
+    Puts the copy into target/classes, from which the jar is built. Only the jars of the other modules refer to the copy. In a build
+    without jars, the one resource creates that directory, which the compiler expects.
+  -->
   <build>
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.2</version>
         <executions>
           <execution>
             <goals>
               <goal>shade</goal>
             </goals>
-            <phase>generate-resources</phase>
+            <phase>prepare-package</phase>
             <configuration>
               <outputFile>${project.build.directory}/relocated.zip</outputFile>
-              <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>
                 <excludes>
                   <exclude>org.hatask:*</exclude>
                 </excludes>
               </artifactSet>
-              <relocations>
-                <relocation>
-                  <pattern>com.fasterxml.jackson</pattern>
-                  <!-- Outside of org.hatask, so that the codec treats these classes as a library. -->
-                  <shadedPattern>shaded.hatask.jackson</shadedPattern>
-                </relocation>
-              </relocations>
               <filters>
                 <filter>
                   <artifact>*:*</artifact>
@@ -85,13 +79,12 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
-        <version>3.2.0</version>
         <executions>
           <execution>
             <goals>
               <goal>run</goal>
             </goals>
-            <phase>process-resources</phase>
+            <phase>prepare-package</phase>
             <configuration>
               <target>
                 <!-- Keeps the dates of the classes. Newer dates would make every build compile all other modules again. -->

@@ -14,6 +14,7 @@
 
   <properties>
     <module.name>org.hatask.jdbc</module.name>
+    <relocation.phase>package</relocation.phase>
     <forkCount>${test.forks}</forkCount>
   </properties>
 
@@ -41,6 +42,12 @@
     <dependency>
       <groupId>com.zaxxer</groupId>
       <artifactId>HikariCP</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <!-- Only for the plain classes. The jar uses the copy in ha-jackson. -->
+    <dependency>
+      <groupId>com.fasterxml.jackson.core</groupId>
+      <artifactId>jackson-databind</artifactId>
       <optional>true</optional>
     </dependency>
   </dependencies>

@@ -129,6 +129,17 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule onlyTheTcpTransportUsesNetty = onlyUsedBy(List.of("link.tcp.."), "io.netty..");
 
+    /** Maven would compile such a source against the jar of {@code modules/jackson}, but an IDE has no such jar. */
+    @ArchTest
+    static void noSourceImportsTheCopyOfJackson(JavaClasses classes) throws IOException {
+        for (PublishedSource source : PublishedSource.all()) {
+            assertThat(Files.readAllLines(source.file()))
+                    .filteredOn(line -> line.matches("import (static )?shaded\\..*"))
+                    .as(source.typeName())
+                    .isEmpty();
+        }
+    }
+
     /** A dialect is found as a service, so that adding one changes no other class. */
     @ArchTest
     static void noOtherPackageUsesADialect(JavaClasses classes) {

@@ -1,11 +1,11 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
-import shaded.hatask.jackson.core.JsonToken;
 
 /** Serializes an enum constant by its name. */
 final class EnumShape extends Shape {

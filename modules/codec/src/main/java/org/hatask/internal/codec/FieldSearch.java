@@ -1,12 +1,12 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.BitSet;
 import org.hatask.internal.codec.format.PackedNumbers;
 import org.hatask.internal.codec.format.StateWriter;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Searches the output of {@link StateWriter} for a parameter, a field or a map entry with one value, at any depth. Like {@link PlainJson},

@@ -1,5 +1,9 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -17,10 +21,6 @@ import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.jdk.JdkContainers;
 import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
-import shaded.hatask.jackson.core.io.JsonStringEncoder;
 
 /**
  * Formats and searches the output of {@link StateWriter} for people. The formatted text is one line of JSON without type names. A map is

@@ -1,5 +1,15 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerationException;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.core.util.ByteArrayBuilder;
 import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -29,16 +39,6 @@ import org.hatask.internal.codec.jdk.JdkTypes;
 import org.hatask.internal.codec.jdk.JdkValues;
 import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonGenerationException;
-import shaded.hatask.jackson.core.JsonGenerator;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
-import shaded.hatask.jackson.core.StreamReadConstraints;
-import shaded.hatask.jackson.core.StreamWriteConstraints;
-import shaded.hatask.jackson.core.exc.StreamConstraintsException;
-import shaded.hatask.jackson.core.json.JsonWriteFeature;
-import shaded.hatask.jackson.core.util.ByteArrayBuilder;
 
 /**
  * Serializes the arguments, results and exceptions of tasks, for other nodes and for the task store. Values are written

@@ -1,5 +1,9 @@
 package org.hatask.internal.codec;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,10 +27,6 @@ import org.hatask.internal.codec.jdk.JdkType;
 import org.hatask.internal.codec.jdk.JdkTypes;
 import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonGenerator;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Converts one output of {@link StateWriter} to maps and lists for a migration, and back. Loads no class. References and repeated type

@@ -9,7 +9,6 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * The {@link Labels} that are required but absent, for each task and group. Every node publishes the labels that it lacks by the
@@ -19,9 +18,7 @@ import shaded.hatask.jackson.annotation.JsonInclude;
  * @param tasks the missing labels by task name; without empty sets
  * @param groups the missing labels by group name; without empty sets
  */
-public record MissingLabels(
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Set<String>> tasks,
-        @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, Set<String>> groups) {
+public record MissingLabels(Map<String, Set<String>> tasks, Map<String, Set<String>> groups) {
 
     public static final MissingLabels NONE = new MissingLabels(Map.of(), Map.of());
 

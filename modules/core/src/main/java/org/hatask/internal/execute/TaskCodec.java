@@ -1,5 +1,8 @@
 package org.hatask.internal.execute;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.Type;
@@ -28,9 +31,6 @@ import org.hatask.spi.TaskMigration.Kind;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.io.JsonStringEncoder;
 
 /**
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.

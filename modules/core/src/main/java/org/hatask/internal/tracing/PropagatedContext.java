@@ -1,5 +1,11 @@
 package org.hatask.internal.tracing;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.micrometer.observation.contextpropagation.ObservationThreadLocalAccessor;
@@ -15,12 +21,6 @@ import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.context.CallerContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.core.json.JsonWriteFeature;
-import shaded.hatask.jackson.databind.JsonNode;
-import shaded.hatask.jackson.databind.ObjectMapper;
-import shaded.hatask.jackson.databind.json.JsonMapper;
-import shaded.hatask.jackson.databind.node.ObjectNode;
 
 /**
  * Propagates the thread-locals for which the application has registered an accessor with Micrometer's context

@@ -2,6 +2,12 @@ package org.hatask.internal.actuator.alert;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -14,19 +20,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.hatask.HaException;
 import org.hatask.internal.config.ConfigurationException;
-import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import shaded.hatask.jackson.core.io.JsonStringEncoder;
-import shaded.hatask.jackson.databind.JsonNode;
-import shaded.hatask.jackson.databind.node.MissingNode;
 
 /** Posts messages to a chat. The URL is a secret, so no log line or exception contains it. Immutable. */
 public final class Webhook {
 
     private static final Logger log = LoggerFactory.getLogger(Webhook.class);
+
+    private static final ObjectMapper JSON = new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
     private static final String PLACEHOLDER = "{text}";
     private static final int MAX_RESPONSE_BYTES = 4096;
@@ -42,8 +46,7 @@ public final class Webhook {
     public Webhook(String url, String template) {
         this.url = parse(url);
         this.template = template;
-        if (!template.contains(PLACEHOLDER)
-                || TaskJson.read(body("a \"text\""), JsonNode.class).isEmpty()) {
+        if (!template.contains(PLACEHOLDER) || readJson(body("a \"text\"")).isMissingNode()) {
             throw new ConfigurationException(
                     "The property ha.alerts.body is not JSON with {text} inside a string.",
                     "Correct it, for example to {\"text\":\"{text}\"}. In YAML, put the value in single quotes.");
@@ -103,9 +106,18 @@ public final class Webhook {
 
     /** Detects the errors that DingTalk, WeCom and Feishu send with status 200. Other services repeat that status as their code. */
     private static boolean hasErrorCode(String response) {
-        JsonNode json = TaskJson.read(response, JsonNode.class).orElse(MissingNode.getInstance());
+        JsonNode json = readJson(response);
         long code = json.path("code").asLong();
         return json.path("errcode").asLong() != 0 || (code != 0 && code != 200);
+    }
+
+    /** Returns a missing node if the text is not JSON. */
+    private static JsonNode readJson(String text) {
+        try {
+            return JSON.readTree(text);
+        } catch (JsonProcessingException e) {
+            return MissingNode.getInstance();
+        }
     }
 
     /** Hides the URL and its tokens, which an error page may quote. */

@@ -1,5 +1,9 @@
 package org.hatask.internal.actuator.endpoint;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -12,10 +16,6 @@ import org.springframework.boot.actuate.endpoint.invoke.OperationInvokerAdvisor;
 import org.springframework.boot.actuate.endpoint.invoke.OperationParameters;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.util.function.SingletonSupplier;
-import shaded.hatask.jackson.databind.DeserializationFeature;
-import shaded.hatask.jackson.databind.ObjectMapper;
-import shaded.hatask.jackson.databind.SerializationFeature;
-import shaded.hatask.jackson.datatype.jsr310.JavaTimeModule;
 
 /**
  * Converts the responses of {@link HaEndpoint} to maps, lists and plain values, so that no mapper of the application determines their names

@@ -2,6 +2,9 @@ package org.hatask.internal.actuator.endpoint;
 
 import static org.springframework.http.MediaType.APPLICATION_JSON_VALUE;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.type.TypeReference;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
@@ -23,9 +26,6 @@ import org.springframework.web.method.support.InvocableHandlerMethod;
 import org.springframework.web.servlet.HandlerMapping;
 import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.mvc.method.AbstractHandlerMethodAdapter;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.core.type.TypeReference;
 
 /**
  * Calls Spring Boot's handlers of {@link HaEndpoint} in Spring MVC, and reads and writes their JSON. Spring's own adapter would apply the

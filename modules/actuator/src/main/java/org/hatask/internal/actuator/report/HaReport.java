@@ -1,5 +1,7 @@
 package org.hatask.internal.actuator.report;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
@@ -20,8 +22,6 @@ import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.hatask.internal.masteronly.StandbyStatus;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
-import shaded.hatask.jackson.annotation.JsonUnwrapped;
 
 /**
  * The response of {@code /actuator/ha}. The names of record components and enum constants appear in the JSON.

@@ -1,5 +1,7 @@
 package org.hatask.internal.actuator.report;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -17,8 +19,6 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.util.function.SingletonSupplier;
-import shaded.hatask.jackson.databind.DeserializationFeature;
-import shaded.hatask.jackson.databind.ObjectMapper;
 
 /**
  * Collects the statistics of the other nodes for {@link HaReport}. A node is polled only when a report is built, and

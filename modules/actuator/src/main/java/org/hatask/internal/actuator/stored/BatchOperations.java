@@ -7,6 +7,7 @@ import static org.hatask.internal.actuator.stored.StoreRequests.position;
 import static org.hatask.internal.actuator.stored.StoreRequests.read;
 import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -21,7 +22,6 @@ import org.hatask.internal.durable.admin.TaskPage;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /** Implements the section {@code batches} of {@code HaEndpoint}. Thread-safe. */
 public record BatchOperations(TaskManager manager, boolean showsValues) {

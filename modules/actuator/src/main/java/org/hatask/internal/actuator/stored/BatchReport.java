@@ -1,12 +1,12 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.Duration;
 import java.time.Instant;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
-import shaded.hatask.jackson.annotation.JsonUnwrapped;
 
 /**
  * One batch in the section {@code batches} of {@code HaEndpoint}.

@@ -4,6 +4,7 @@ import static org.hatask.internal.actuator.stored.StoreRequests.invalid;
 import static org.hatask.internal.actuator.stored.StoreRequests.orConflict;
 import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -22,7 +23,6 @@ import org.hatask.internal.durable.admin.TaskFilter;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /** Executes the operator commands in the section {@code durable} of {@code HaEndpoint}. Thread-safe. */
 public final class DurableTaskCommands {

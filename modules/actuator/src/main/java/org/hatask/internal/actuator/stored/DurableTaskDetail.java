@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.BatchStatus;
@@ -14,7 +15,6 @@ import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * One task with its attempts and its finished steps.

@@ -2,6 +2,7 @@ package org.hatask.internal.actuator.stored;
 
 import static org.hatask.internal.actuator.stored.StoreRequests.sanitize;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import org.hatask.TaskState;
@@ -9,7 +10,6 @@ import org.hatask.internal.durable.TaskReads;
 import org.hatask.internal.durable.admin.ErrorGroup;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * One task, without its result.

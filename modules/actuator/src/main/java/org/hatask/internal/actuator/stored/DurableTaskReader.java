@@ -5,6 +5,7 @@ import static org.hatask.internal.actuator.stored.StoreRequests.pageSize;
 import static org.hatask.internal.actuator.stored.StoreRequests.read;
 import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -25,7 +26,6 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.watch.TaskFailures;
 import org.hatask.internal.durable.watch.UnrunnableTasks;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * Answers the queries of {@code HaEndpoint} about durable tasks. Thread-safe.

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -15,7 +16,6 @@ import org.hatask.internal.durable.admin.TaskPage;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * The failed tasks of one search, grouped by their error.

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.util.Set;
 import org.hatask.internal.cluster.Rate;
@@ -8,7 +9,6 @@ import org.hatask.internal.definition.Rates;
 import org.hatask.internal.durable.flow.LimitStatus;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * One limit in the section {@code limits} of {@code HaEndpoint}. {@link LimitStatus} describes the components.

@@ -7,6 +7,8 @@ import static org.hatask.internal.actuator.stored.StoreRequests.pageSize;
 import static org.hatask.internal.actuator.stored.StoreRequests.read;
 import static org.hatask.internal.actuator.stored.StoreRequests.requireRunning;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -32,8 +34,6 @@ import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.Assert;
-import shaded.hatask.jackson.annotation.JsonInclude;
-import shaded.hatask.jackson.annotation.JsonUnwrapped;
 
 /**
  * Implements the section {@code schedules} of {@code HaEndpoint}. An empty or missing id selects the schedule that {@code @Scheduled}

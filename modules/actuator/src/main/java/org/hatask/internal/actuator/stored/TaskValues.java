@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -13,7 +14,6 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.FailureSnapshot;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * The values of a task as shortened {@link PlainJson}, for {@code ha.console.show-values}. The text is never deserialized into objects of

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
@@ -12,7 +13,6 @@ import org.hatask.internal.durable.admin.TaskPage;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * The tasks whose arguments or errors contain a text, ignoring case. A text such as {@code orderId=14} instead selects the tasks with

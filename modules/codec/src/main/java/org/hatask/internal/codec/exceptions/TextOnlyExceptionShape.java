@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.exceptions;
 
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.List;
 import org.hatask.RemoteTaskException;
@@ -11,7 +12,6 @@ import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ThrowableAccess;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Serializes an exception that cannot be recreated on the reading node, because that node lacks the class or because

@@ -1,5 +1,7 @@
 package org.hatask.internal.codec.exceptions;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.sql.SQLException;
@@ -21,8 +23,6 @@ import org.hatask.internal.codec.format.ThrowableAccess;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Serializes an exception with its fields, message, cause and stack trace. Reading runs only a JDK constructor, because

@@ -1,14 +1,14 @@
 package org.hatask.internal.codec.format;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonGenerator;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Writes and reads a long {@code double[]} or {@code float[]} as one member of a JSON object, because decimals are slow to print and to

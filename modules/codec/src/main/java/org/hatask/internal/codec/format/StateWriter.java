@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.format;
 
+import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -10,7 +11,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonGenerator;
 
 /**
  * Writes one list of values as JSON for {@code StateFormat}; {@link StateReader} reads the output. JSON objects and

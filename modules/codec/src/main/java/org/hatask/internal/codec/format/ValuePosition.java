@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.format;
 
+import com.fasterxml.jackson.core.JsonToken;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -10,7 +11,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * A place that holds a value of a declared type: a parameter, a result, a field or an element of a container. All

@@ -1,5 +1,6 @@
 package org.hatask.internal.codec.jdk;
 
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.util.Objects;
 import org.hatask.internal.codec.format.Shape;
@@ -8,7 +9,6 @@ import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValuePosition;
 import org.springframework.util.ClassUtils;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Serializes a {@link Class} object by its name. Only allowed classes can be named, and

@@ -1,5 +1,8 @@
 package org.hatask.internal.codec.jdk;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -65,9 +68,6 @@ import org.hatask.internal.codec.format.ValuePosition;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.Assert;
-import shaded.hatask.jackson.core.JsonGenerator;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
 
 /**
  * Registers the supported JDK values other than collections, and Spring's resource in memory. Their fields are not accessible by reflection, so each

@@ -1,5 +1,8 @@
 package org.hatask.internal.codec.jdk;
 
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.exc.StreamReadException;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -8,9 +11,6 @@ import java.util.regex.Pattern;
 import org.hatask.internal.codec.format.Shape;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
-import shaded.hatask.jackson.core.JsonGenerator;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.exc.StreamReadException;
 
 /** Serializes an immutable value as one JSON string, number or boolean. */
 public final class ScalarShape<T> extends Shape {

@@ -1,5 +1,19 @@
 package org.hatask.internal.coordination.store;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -13,6 +27,7 @@ import org.hatask.Timing;
 import org.hatask.internal.cluster.Labels;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
+import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -20,20 +35,6 @@ import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.text.OneLine;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonInclude;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.core.StreamReadConstraints;
-import shaded.hatask.jackson.databind.DeserializationFeature;
-import shaded.hatask.jackson.databind.JsonNode;
-import shaded.hatask.jackson.databind.ObjectMapper;
-import shaded.hatask.jackson.databind.SerializationFeature;
-import shaded.hatask.jackson.databind.json.JsonMapper;
-import shaded.hatask.jackson.databind.module.SimpleModule;
-import shaded.hatask.jackson.databind.node.ArrayNode;
-import shaded.hatask.jackson.databind.node.ObjectNode;
-import shaded.hatask.jackson.databind.node.TextNode;
-import shaded.hatask.jackson.datatype.jsr310.JavaTimeModule;
 
 /**
  * Reads and writes the content of the coordination store's records (see {@link StorePaths}) as JSON with ISO-8601 instants. Unknown fields
@@ -68,6 +69,10 @@ public final class RecordCodec {
             .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
             .defaultPropertyInclusion(
                     JsonInclude.Value.construct(JsonInclude.Include.NON_NULL, JsonInclude.Include.ALWAYS))
+            .withConfigOverride(
+                    MissingLabels.class,
+                    type -> type.setInclude(
+                            JsonInclude.Value.construct(JsonInclude.Include.NON_EMPTY, JsonInclude.Include.ALWAYS)))
             .build();
 
     private RecordCodec() {}

@@ -98,6 +98,11 @@ class RecordCodecTest {
     }
 
     @Test
+    void aMemberRecordOmitsEmptyMapsOfMissingLabels() {
+        assertThat(text(RecordCodec.write(node()))).contains("\"missingLabels\":{}");
+    }
+
+    @Test
     void aMemberRecordHasOnlyValidLabels() {
         Node node = node().withLabels(Set.of("eu"))
                 .withMissingLabels(new MissingLabels(Map.of("render", Set.of("gpu")), Map.of("feeds", Set.of("vpn"))));

@@ -1,5 +1,6 @@
 package org.hatask.internal.durable.admin;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -23,7 +24,6 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.submit.FailureHandlers;
-import shaded.hatask.jackson.annotation.JsonInclude;
 
 /**
  * Counts the outcomes on this node by task name and minute, and saves them in the task store for the {@link ActivityHistory}. A node

@@ -1,5 +1,8 @@
 package org.hatask.internal.durable.admin;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -8,9 +11,6 @@ import java.util.Set;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.databind.JsonNode;
-import shaded.hatask.jackson.databind.ObjectMapper;
 
 /**
  * Formats the stored exception of a task like {@link Throwable#printStackTrace}, for operators. Reads the JSON of the codec as a tree, so

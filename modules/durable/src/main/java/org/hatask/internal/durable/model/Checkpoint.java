@@ -1,5 +1,9 @@
 package org.hatask.internal.durable.model;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -8,10 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.core.JsonFactory;
-import shaded.hatask.jackson.core.JsonParser;
-import shaded.hatask.jackson.core.JsonToken;
-import shaded.hatask.jackson.core.StreamReadConstraints;
 
 /**
  * Holds everything from which a later attempt of a task continues: the saved value, the finished steps, and the children that they cover.

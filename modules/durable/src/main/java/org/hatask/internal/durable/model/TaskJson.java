@@ -1,5 +1,15 @@
 package org.hatask.internal.durable.model;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
@@ -9,16 +19,6 @@ import org.hatask.Timing;
 import org.hatask.internal.value.ScheduleValue;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
-import shaded.hatask.jackson.annotation.JsonFormat;
-import shaded.hatask.jackson.annotation.JsonInclude;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.databind.DeserializationFeature;
-import shaded.hatask.jackson.databind.ObjectMapper;
-import shaded.hatask.jackson.databind.ObjectWriter;
-import shaded.hatask.jackson.databind.SerializationFeature;
-import shaded.hatask.jackson.databind.json.JsonMapper;
-import shaded.hatask.jackson.databind.module.SimpleModule;
-import shaded.hatask.jackson.datatype.jsr310.JavaTimeModule;
 
 /**
  * Converts parts of stored tasks to and from JSON. Instants are written in ISO-8601, and null values are omitted. Unknown fields are

@@ -1,5 +1,9 @@
 package org.hatask.internal.jdbc.coordination;
 
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.json.JsonWriteFeature;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -8,10 +12,6 @@ import org.hatask.internal.coordination.store.StoreContents;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import shaded.hatask.jackson.core.JsonProcessingException;
-import shaded.hatask.jackson.core.json.JsonWriteFeature;
-import shaded.hatask.jackson.databind.DeserializationFeature;
-import shaded.hatask.jackson.databind.ObjectMapper;
 
 /**
  * Converts the coordination records of a cluster to and from JSON. {@link JdbcCoordinationStore} keeps all of them as
