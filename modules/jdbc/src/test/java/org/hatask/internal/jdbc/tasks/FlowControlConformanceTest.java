@@ -9,8 +9,8 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.failedForGood;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
+import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.Builder.task;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.LEASE;
-import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.task;
 
 import java.time.Duration;
 import java.time.Instant;

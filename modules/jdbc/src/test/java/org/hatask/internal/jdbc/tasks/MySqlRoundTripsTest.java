@@ -2,8 +2,8 @@ package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.ALL;
+import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.Builder.task;
 import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.request;
-import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.task;
 
 import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;

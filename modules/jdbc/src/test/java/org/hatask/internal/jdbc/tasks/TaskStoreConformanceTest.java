@@ -14,6 +14,7 @@ import static org.hatask.internal.jdbc.tasks.SampleRecords.parked;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.released;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.reported;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.succeeded;
+import static org.hatask.internal.jdbc.tasks.TaskStoreConformanceTest.Builder.task;
 
 import java.time.Duration;
 import java.time.Instant;
@@ -1575,10 +1576,6 @@ public abstract class TaskStoreConformanceTest {
         }
     }
 
-    static Builder task(String name) {
-        return new Builder(name);
-    }
-
     /** Builds a task for submission. */
     static final class Builder {
 
@@ -1592,6 +1589,10 @@ public abstract class TaskStoreConformanceTest {
 
         Builder(String name) {
             this.name = name;
+        }
+
+        static Builder task(String name) {
+            return new Builder(name);
         }
 
         Builder arguments(String value) {
