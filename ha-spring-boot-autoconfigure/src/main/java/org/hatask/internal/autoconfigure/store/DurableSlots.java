@@ -78,7 +78,7 @@ public final class DurableSlots {
         private static final int ASSUMED_SIZE = 10;
 
         /** The connections that HA Task keeps for itself from a pool other than HikariCP. */
-        private static final int RESERVED_CONNECTIONS = 3;
+        private static final int RESERVED_CONNECTIONS = 4;
 
         /**
          * Returns the pool of the {@code @Primary} data source, or else the smallest pool; null if there is no data

@@ -83,7 +83,7 @@ class DurableRuntime extends DurableMode {
         ClusterState cluster = dependencies.cluster();
         jobs = new BackgroundJobs(settings, storeMonitor);
         results = new ResultPoller(store, callbacks, System::nanoTime);
-        limits = new ClusterLimits(reservedStore, registry, cluster::view, () -> jobs.runSoon(Job.CLAIM_DUE_TASKS));
+        limits = new ClusterLimits(store, registry, cluster::view, () -> jobs.runSoon(Job.CLAIM_DUE_TASKS));
         SchedulingNode node = new SchedulingNode(
                 cluster,
                 registry,

@@ -127,7 +127,7 @@ public final class ConnectionSource {
         if (hikari == null || (target != dataSource && !reachesSameTables(hikari))) {
             log.info(
                     "HA Task cannot open its own connections with the settings of the data source {}, so it "
-                            + "borrows up to three connections and keeps them. If the data source is a pool, add three "
+                            + "borrows up to four connections and keeps them. If the data source is a pool, add four "
                             + "connections to its size",
                     dataSource.getClass().getName());
             hikari = null;

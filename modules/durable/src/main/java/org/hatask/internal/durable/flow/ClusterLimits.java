@@ -121,7 +121,7 @@ public final class ClusterLimits {
      */
     public void override(String name, @Nullable LimitOverride override) {
         store.overrideLimit(name, override);
-        readOverrides();
+        readOverrides(store);
     }
 
     /** Reads the operators' values from the store. A cluster without limits causes no read. */
@@ -129,14 +129,15 @@ public final class ClusterLimits {
         if (declared().isEmpty()) {
             overrides = null;
         } else {
-            readOverrides();
+            readOverrides(store.reserved());
         }
     }
 
-    private void readOverrides() {
+    /** @param source the reserved view of the store for the worker's reads, and the store itself for those of an operator */
+    private void readOverrides(TaskStore source) {
         synchronized (overridesLock) {
             Map<String, LimitOverride> before = overrides;
-            overrides = Map.copyOf(store.limitOverrides());
+            overrides = Map.copyOf(source.limitOverrides());
             if (before != null && !before.equals(overrides)) {
                 onChange.run();
             }
@@ -147,7 +148,7 @@ public final class ClusterLimits {
     public List<TaskLimit> forClaim() {
         List<TaskLimit> limits = declared();
         if (!limits.isEmpty() && overrides == null) {
-            readOverrides();
+            readOverrides(store.reserved());
         }
         return withOverrides(limits);
     }
@@ -239,7 +240,7 @@ public final class ClusterLimits {
 
     /** Stores the given values of an operator, and keeps an earlier value for a null component. Returns the stored values. */
     public LimitOverride change(String name, LimitOverride values) {
-        readOverrides();
+        readOverrides(store);
         LimitOverride earlier = overrideOf(name).orElse(values);
         LimitOverride combined = new LimitOverride(
                 values.concurrency() != null ? values.concurrency() : earlier.concurrency(),

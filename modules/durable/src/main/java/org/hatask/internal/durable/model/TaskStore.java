@@ -38,8 +38,8 @@ public interface TaskStore extends AutoCloseable {
 
     /**
      * Returns a view of this store that uses reserved connections. Claims, outcomes and task recovery use this view, so that they never
-     * wait behind the application's submissions or an operator's queries. They share the connections only with the short
-     * statements that a transaction of the application needs in order to finish. The view is closed with this store.
+     * wait behind the application's submissions or an operator's queries. No request of the application or of an operator
+     * may use this view. The view is closed with this store.
      */
     TaskStore reserved();
 

@@ -3,6 +3,7 @@ package org.hatask.internal.jdbc.rows;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +24,7 @@ public final class DatabaseClock {
     private final BooleanSupplier holdsConnection;
     private final LongSupplier nanoTime;
     private final AtomicBoolean refreshing = new AtomicBoolean();
-    private volatile @Nullable Reading lastReading;
+    private final AtomicReference<@Nullable Reading> lastReading;
 
     private record Reading(long millis, long nanoTime) {}
 
@@ -35,9 +36,23 @@ public final class DatabaseClock {
      * @param nanoTime a monotonic clock such as {@link System#nanoTime}
      */
     public DatabaseClock(LongSupplier databaseMillis, BooleanSupplier holdsConnection, LongSupplier nanoTime) {
+        this(databaseMillis, holdsConnection, nanoTime, new AtomicReference<>());
+    }
+
+    private DatabaseClock(
+            LongSupplier databaseMillis,
+            BooleanSupplier holdsConnection,
+            LongSupplier nanoTime,
+            AtomicReference<@Nullable Reading> lastReading) {
         this.databaseMillis = databaseMillis;
         this.holdsConnection = holdsConnection;
         this.nanoTime = nanoTime;
+        this.lastReading = lastReading;
+    }
+
+    /** Returns a clock that shares its readings with this one, but refreshes them with another query. */
+    public DatabaseClock withQuery(LongSupplier otherDatabaseMillis) {
+        return new DatabaseClock(otherDatabaseMillis, holdsConnection, nanoTime, lastReading);
     }
 
     /**
@@ -45,7 +60,7 @@ public final class DatabaseClock {
      * meanwhile, and need no connection.
      */
     Instant now() {
-        Reading reading = lastReading;
+        Reading reading = lastReading.get();
         if (reading == null) {
             return read();
         }
@@ -63,7 +78,7 @@ public final class DatabaseClock {
     private Instant read() {
         long millis = databaseMillis.getAsLong();
         // Counts from the arrival of the response, so that this clock is never ahead of the database.
-        lastReading = new Reading(millis, nanoTime.getAsLong());
+        lastReading.set(new Reading(millis, nanoTime.getAsLong()));
         return Instant.ofEpochMilli(millis);
     }
 }

@@ -56,8 +56,8 @@ public final class TaskStoreConnections implements AutoCloseable {
 
     private final ConnectionQuota pool;
 
-    /** The instance for the first pool of the store, whose statements never wait for a transaction of the application. */
-    private final TaskStoreConnections reserved;
+    /** See {@link #forShortWork}. This instance itself, unless its pool serves the application. */
+    private final TaskStoreConnections shortWork;
 
     private final JdbcStoreSettings settings;
     private final TableCheck check;
@@ -123,20 +123,29 @@ public final class TaskStoreConnections implements AutoCloseable {
 
     /** Creates the instance for the first pool of a store. */
     public TaskStoreConnections(ConnectionQuota pool, JdbcStoreSettings settings, TableCheck check) {
-        this(pool, settings, check, null);
+        this(pool, settings, check, null, null);
     }
 
     /** Creates the instance for a further pool of the same store. */
     public TaskStoreConnections(ConnectionQuota pool, TaskStoreConnections first) {
-        this(pool, first.settings, first.check, first);
+        this(pool, first.settings, first.check, first, null);
+    }
+
+    /** Creates the instance for a further pool of the same store, which passes its {@linkplain #forShortWork short work} on. */
+    public static TaskStoreConnections withShortWorkOn(TaskStoreConnections shortWork, ConnectionQuota pool) {
+        return new TaskStoreConnections(pool, shortWork.settings, shortWork.check, shortWork, shortWork);
     }
 
     private TaskStoreConnections(
-            ConnectionQuota pool, JdbcStoreSettings settings, TableCheck check, @Nullable TaskStoreConnections first) {
+            ConnectionQuota pool,
+            JdbcStoreSettings settings,
+            TableCheck check,
+            @Nullable TaskStoreConnections first,
+            @Nullable TaskStoreConnections shortWork) {
         this.check = check;
         this.pool = pool;
         this.settings = settings;
-        reserved = first == null ? this : first;
+        this.shortWork = shortWork == null ? this : shortWork;
         time = first == null ? new AtomicReference<>(StoreTime.OF_DATABASE) : first.time;
         lastWorkNanos = first == null ? new AtomicLong(System.nanoTime()) : first.lastWorkNanos;
         tablesChecked = first == null ? new AtomicBoolean() : first.tablesChecked;
@@ -160,13 +169,13 @@ public final class TaskStoreConnections implements AutoCloseable {
     }
 
     /**
-     * Returns the connections for short statements that never wait for a lock. A thread in a transaction of the application gets the
-     * reserved connections, also in the callbacks after the commit. The others may all wait for a lock of that transaction, or come from a
-     * pool that such transactions have emptied.
+     * Returns the connections for short statements that never wait for a lock. A request in a transaction of the application gets
+     * separate connections, also in the callbacks after the commit. The other connections for requests may all wait for a lock of that
+     * transaction, or come from a pool that such transactions have emptied.
      */
     public TaskStoreConnections forShortWork() {
-        return TransactionSynchronizationManager.isActualTransactionActive() && !reserved.isHeldByCurrentThread()
-                ? reserved
+        return TransactionSynchronizationManager.isActualTransactionActive() && !shortWork.isHeldByCurrentThread()
+                ? shortWork
                 : this;
     }
 

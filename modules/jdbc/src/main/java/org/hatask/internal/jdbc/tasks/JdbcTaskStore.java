@@ -73,10 +73,10 @@ import org.springframework.beans.factory.InitializingBean;
  * transaction if that uses the same data source. Everything else runs in short transactions on the store's own
  * connections. {@link TaskStore} defines the terms.
  *
- * <p>The store has three connection pools, so that one kind of work cannot delay another: for requests of the
- * application and of operators, for the worker that executes tasks, and for renewing the worker's lease. {@link
- * #reserved} returns a second instance that uses the worker's pool. A transaction of the application also uses that pool,
- * for {@linkplain TaskStoreConnections#forShortWork short work}.
+ * <p>The store has four connection pools, so that one kind of work cannot delay another: for requests of the
+ * application and of operators, for the {@linkplain TaskStoreConnections#forShortWork short work} of such requests, for the
+ * worker that executes tasks, and for renewing the worker's lease. {@link #reserved} returns a second instance, and only that
+ * instance uses the worker's pool.
  *
  * <p>Thread-safe. Nodes claim tasks concurrently, and skip the rows that other nodes have locked. All times are
  * from the database's clock.
@@ -87,6 +87,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     /** Connections for submissions outside a transaction, queries, operator commands and housekeeping. */
     private static final int REQUEST_CONNECTIONS = 4;
+
+    /** Connections for the statements that a transaction of the application needs in order to finish. */
+    private static final int SHORT_WORK_CONNECTIONS = 2;
 
     /** Connections for claims, results, and taking over the tasks of lost workers. */
     private static final int WORKER_CONNECTIONS = 2;
@@ -124,6 +127,10 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     private final WorkerTable workers;
     private final JdbcTaskStore reserved;
     private final TaskStoreConnections connections;
+
+    /** The connections that never wait for a transaction of the application, whether or not the calling thread has one. */
+    private final TaskStoreConnections shortWork;
+
     private final ApplicationTransaction transaction;
     private final DatabaseClock clock;
     private final TaskUpdates updates;
@@ -155,8 +162,12 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         this(dataSource, settings, Pools.open(dataSource, settings), false);
     }
 
-    /** The three pools of a store. */
-    private record Pools(TaskStoreConnections requests, TaskStoreConnections worker, TaskStoreConnections leases) {
+    /** The four pools of a store. */
+    private record Pools(
+            TaskStoreConnections requests,
+            TaskStoreConnections shortWork,
+            TaskStoreConnections worker,
+            TaskStoreConnections leases) {
 
         static Pools open(DataSource dataSource, JdbcStoreSettings settings) {
             ConnectionSource source = ConnectionSource.of(dataSource);
@@ -164,26 +175,32 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
                     new ConnectionQuota(source, WORKER_CONNECTIONS, BorrowPolicy.RESERVED),
                     settings,
                     DatabaseChecks::run);
+            TaskStoreConnections shortWork = new TaskStoreConnections(
+                    new ConnectionQuota(source, SHORT_WORK_CONNECTIONS, BorrowPolicy.RESERVED), worker);
             return new Pools(
-                    new TaskStoreConnections(
-                            new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND), worker),
+                    TaskStoreConnections.withShortWorkOn(
+                            shortWork, new ConnectionQuota(source, REQUEST_CONNECTIONS, BorrowPolicy.ON_DEMAND)),
+                    shortWork,
                     worker,
                     new TaskStoreConnections(new ConnectionQuota(source, 1, BorrowPolicy.RESERVED), worker));
+        }
+
+        boolean holdsConnectionOfClock() {
+            return worker.isHeldByCurrentThread() || shortWork.isHeldByCurrentThread();
         }
     }
 
     private JdbcTaskStore(DataSource dataSource, JdbcStoreSettings settings, Pools pools, boolean forWorker) {
 
         connections = forWorker ? pools.worker() : pools.requests();
+        shortWork = forWorker ? pools.worker() : pools.shortWork();
 
         workers = new WorkerTable(connections, pools.leases());
         reserved = forWorker ? this : new JdbcTaskStore(dataSource, settings, pools, true);
         transaction = new ApplicationTransaction(dataSource, connections);
-        // The clock uses the connections of the worker. A transaction that submits reads the clock,
-        // and all connections for requests may be waiting for a lock of that transaction.
         clock = forWorker
-                ? new DatabaseClock(this::databaseMillis, connections::isHeldByCurrentThread, System::nanoTime)
-                : reserved.clock;
+                ? new DatabaseClock(this::databaseMillis, pools::holdsConnectionOfClock, System::nanoTime)
+                : reserved.clock.withQuery(this::databaseMillis);
         quarantine = new CorruptRowQuarantine(connections);
         history = new TaskHistory(connections);
         updates = new TaskUpdates(connections, quarantine);
@@ -218,6 +235,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     public void afterPropertiesSet() {
         try {
             connections.checkTables();
+            // Reserves a borrowed connection now, because the application's pool may be empty at its first use.
+            shortWork.followApplication();
             new OtherClusters(connections).log(connections.settings());
         } catch (SchemaException e) {
             close();
@@ -258,8 +277,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         }
     }
 
+    /** Reads the clock as short work, because all connections for requests may wait for a transaction that needs the time. */
     private long databaseMillis() {
-        return connections
+        return shortWork
                 .query(
                         "SELECT {databaseTime} AS clock",
                         Map.of(),
@@ -515,8 +535,9 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
 
     @Override
     public void checkVersion() {
+        // This regular use also replaces a borrowed connection for short work that is old or broken.
         List<Integer> listed =
-                connections.query("SELECT version FROM {schema} ORDER BY version", Map.of(), row -> row.getInt(1));
+                shortWork.query("SELECT version FROM {schema} ORDER BY version", Map.of(), row -> row.getInt(1));
         JdbcStoreSettings settings = connections.settings();
         settings.schema().requireVersion(listed, settings.dataSourceName(), connections.dialect());
     }
@@ -691,6 +712,7 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
             }
         }
         connections.close();
+        shortWork.close();
         reserved.connections.close();
         workers.leaseConnections().close();
     }

@@ -89,8 +89,8 @@ class BusyDayIT extends ProcessTest {
         assertThat(effects("export")).isEqualTo(EXPORTS);
         assertThat(effects("confirm")).isEqualTo(orders.get()).isPositive();
         assertThat(effects("tick")).isPositive();
-        // The documented cost is up to eight connections per node. One more is the test's.
-        assertThat(mostConnections.get()).isLessThanOrEqualTo(nodes.size() * (POOL_SIZE + 8L) + 1);
+        // The documented cost is up to ten connections per node. One more is the test's.
+        assertThat(mostConnections.get()).isLessThanOrEqualTo(nodes.size() * (POOL_SIZE + 10L) + 1);
         console.awaitText("#level", "OK");
     }
 
