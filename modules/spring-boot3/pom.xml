@@ -47,6 +47,7 @@
       <artifactId>resilience4j-spring-boot3</artifactId>
       <exclusions>
         <!-- If Spring Cloud's circuit breaker finds this jar, it runs the application's calls in a limited thread pool. -->
+        <!-- If this jar is present, the application has declared Resilience4j itself; see LibraryConfigurationFilter. -->
         <exclusion>
           <groupId>io.github.resilience4j</groupId>
           <artifactId>resilience4j-bulkhead</artifactId>

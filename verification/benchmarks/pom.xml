@@ -45,6 +45,12 @@
       <groupId>com.mysql</groupId>
       <artifactId>mysql-connector-j</artifactId>
     </dependency>
+    <!-- For the benchmark of the starter. Most applications have AspectJ, because Spring Data JPA brings it. -->
+    <dependency>
+      <groupId>org.aspectj</groupId>
+      <artifactId>aspectjweaver</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <!-- The launchers, without the test libraries. -->
     <dependency>
       <groupId>org.hatask</groupId>

@@ -12,6 +12,7 @@ import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.NamedProperties;
 import org.hatask.internal.autoconfigure.startup.HaDefaults;
 import org.hatask.internal.autoconfigure.startup.HaVersions;
+import org.hatask.internal.autoconfigure.startup.UnusedResilience4j;
 import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.autoconfigure.store.DurableListenerFactory;
 import org.hatask.internal.autoconfigure.store.DurableSlots;
@@ -111,6 +112,11 @@ public class HaAutoConfiguration {
                 () -> beans.getBean(Engine.class)
                         .services(beans.getBean(DurableTasks.class), new TransactionWarning(testSupport(beans))),
                 () -> HaDefaults.isStandalone(environment));
+    }
+
+    @Bean
+    static UnusedResilience4j haUnusedResilience4j(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new UnusedResilience4j(beans, environment);
     }
 
     /** Ignores the environment variables of other programs that look like a section of the properties. */

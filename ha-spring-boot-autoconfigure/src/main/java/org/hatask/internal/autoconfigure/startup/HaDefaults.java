@@ -86,7 +86,8 @@ public final class HaDefaults implements ApplicationListener<ApplicationEnvironm
         if (!isSet(environment, START_TIMEOUT_PROPERTY) && isStandalone(environment)) {
             defaults.put(START_TIMEOUT_PROPERTY, "10m");
         }
-        if (!hasProperties(environment, "resilience4j") && !exposes(environment, "circuitbreakers")) {
+        if (!LibraryConfigurationFilter.isResilience4jConfigured(environment)
+                && !exposes(environment, "circuitbreakers")) {
             makeReadOnly(environment, defaults, "circuitbreakers");
         }
         environment.getPropertySources().addLast(new MapPropertySource(SOURCE_NAME, defaults));

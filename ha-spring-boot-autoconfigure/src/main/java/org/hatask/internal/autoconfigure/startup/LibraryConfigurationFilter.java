@@ -17,6 +17,7 @@ import org.springframework.boot.autoconfigure.AutoConfigurationMetadata;
 import org.springframework.boot.context.annotation.ImportCandidates;
 import org.springframework.context.EnvironmentAware;
 import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 
 /**
@@ -25,6 +26,8 @@ import org.springframework.util.StringUtils;
  * <ul>
  *   <li>Those of Spring Cloud, unless the application uses that library itself. They add interceptors for HTTP clients, health
  *       indicators and a writable endpoint.
+ *   <li>Those of Resilience4j, except for the circuit breakers, unless the application declares or configures that library. Their
+ *       aspects slow the startup; see {@link UnusedResilience4j}.
  *   <li>A part of Resilience4j whose bean has the name of one of the application's components, such as {@code rateLimiterAspect}.
  *       The startup would fail.
  * </ul>
@@ -46,6 +49,8 @@ final class LibraryConfigurationFilter implements AutoConfigurationImportFilter,
     /** Whether the application's beans or properties use Spring Cloud, even without a dependency of its own. */
     private boolean cloudUsed;
 
+    private boolean resilience4jUsed = isResilience4jDeclared();
+
     private Set<String> beanNames = Set.of();
 
     /** Returns whether the application depends on a starter or on a further module of Spring Cloud. */
@@ -56,8 +61,23 @@ final class LibraryConfigurationFilter implements AutoConfigurationImportFilter,
                         .anyMatch(name -> !ADDED_CLOUD_PACKAGES.matcher(name).lookingAt());
     }
 
+    /**
+     * Returns whether the application depends on Resilience4j. The starter excludes the jar of the bulkhead, and so does Spring Cloud's
+     * starter for Resilience4j.
+     */
+    static boolean isResilience4jDeclared() {
+        return ClassUtils.isPresent(UnusedResilience4j.PACKAGE + "bulkhead.Bulkhead", null)
+                || AUTO_CONFIGURATIONS.stream()
+                        .anyMatch(name -> name.startsWith(CLOUD + "circuitbreaker.resilience4j."));
+    }
+
+    static boolean isResilience4jConfigured(Environment environment) {
+        return HaDefaults.hasProperties(environment, "resilience4j");
+    }
+
     @Override
     public void setEnvironment(Environment environment) {
+        resilience4jUsed |= isResilience4jConfigured(environment);
         cloudUsed |= HaDefaults.hasProperties(environment, "spring.cloud.discovery")
                 || HaDefaults.hasProperties(environment, "management.endpoint.refresh")
                 || HaDefaults.exposes(environment, "refresh");
@@ -82,15 +102,19 @@ final class LibraryConfigurationFilter implements AutoConfigurationImportFilter,
     @Override
     public boolean[] match(@Nullable String[] candidates, AutoConfigurationMetadata metadata) {
         boolean[] matches = new boolean[candidates.length];
+        // Without this auto-configuration, nothing would refuse an annotation that has lost its aspect.
+        boolean onlyBreakers =
+                !resilience4jUsed && Arrays.asList(candidates).contains("org.hatask.autoconfigure.HaAutoConfiguration");
         for (int i = 0; i < candidates.length; i++) {
             String candidate = candidates[i];
             // Spring Boot also passes the classes that an auto-configuration imports.
-            matches[i] = candidate == null || !AUTO_CONFIGURATIONS.contains(candidate) || isWanted(candidate);
+            matches[i] =
+                    candidate == null || !AUTO_CONFIGURATIONS.contains(candidate) || isWanted(candidate, onlyBreakers);
         }
         return matches;
     }
 
-    private boolean isWanted(String name) {
+    private boolean isWanted(String name, boolean onlyBreakers) {
         if (name.equals(CLOUD + "configuration.CompatibilityVerifierAutoConfiguration")) {
             return cloudDeclared;
         }
@@ -100,8 +124,15 @@ final class LibraryConfigurationFilter implements AutoConfigurationImportFilter,
                     || name.equals(CLOUD + "loadbalancer.config.LoadBalancerAutoConfiguration");
         }
         Matcher part = RESILIENCE4J_PART.matcher(name);
-        return !part.find()
-                || Stream.of("Aspect", "Registry")
-                        .noneMatch(suffix -> beanNames.contains(StringUtils.uncapitalize(part.group(1)) + suffix));
+        if (!part.find()) {
+            return true;
+        }
+        if (onlyBreakers
+                && name.startsWith(UnusedResilience4j.PACKAGE)
+                && !part.group(1).equals("CircuitBreaker")) {
+            return false;
+        }
+        return Stream.of("Aspect", "Registry")
+                .noneMatch(suffix -> beanNames.contains(StringUtils.uncapitalize(part.group(1)) + suffix));
     }
 }

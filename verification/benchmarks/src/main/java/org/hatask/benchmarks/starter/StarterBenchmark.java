@@ -21,8 +21,8 @@ import org.hatask.benchmarks.Rounds;
 import org.hatask.support.process.JavaProcess;
 
 /**
- * Compares a web application that has Actuator and PostgreSQL with the same application plus the starter. The node uses that
- * database for coordination and tasks, and excludes ZooKeeper. Each start is a new process with the class path of such an
+ * Compares a web application that has Actuator, PostgreSQL and AspectJ with the same application plus the starter. The node uses
+ * that database for coordination and tasks, and excludes ZooKeeper. Each start is a new process with the class path of such an
  * application.
  */
 public final class StarterBenchmark {
@@ -45,7 +45,7 @@ public final class StarterBenchmark {
     private static final Pattern PLAIN_LIBRARIES = Pattern.compile(
             "spring-(aop|beans|context-\\d|core|expression|jcl|jdbc|tx|web|boot-(\\d|actuator|autoconfigure))"
                     + "|tomcat|jackson-.*-2\\.|jakarta.annotation|logback|log4j|slf4j|jul-to|snakeyaml"
-                    + "|micrometer|HdrHistogram|LatencyUtils|HikariCP|postgresql");
+                    + "|micrometer|HdrHistogram|LatencyUtils|HikariCP|postgresql|aspectjweaver");
 
     /** Matches the start of the names of the libraries that the starter adds. */
     private static final Pattern STARTER_LIBRARIES =
