@@ -27,8 +27,13 @@ final class CallTimes {
     private Period previous = new Period();
     private int running;
     private int startsUntilBlame;
-    private long timedOutNanos;
     private @Nullable Long lastSuccessAt;
+
+    /** The timeouts since the last success. */
+    private int timeouts;
+
+    /** The start of the first of those calls. */
+    private long timingOutSince;
 
     /** Since when calls have been running without a success. Has no meaning while no call runs. */
     private long waitingSince;
@@ -56,10 +61,15 @@ final class CallTimes {
         return lastSuccessAt != null && lastSuccessAt - time > 0;
     }
 
-    /** Returns the total time of the calls that have timed out since the last success, including this call. */
-    synchronized long addTimeout(long tookNanos) {
-        timedOutNanos += tookNanos;
-        return timedOutNanos;
+    /** Returns the number of timeouts since the last success, including this call. */
+    synchronized int addTimeout(long start) {
+        timingOutSince = timeouts == 0 ? start : timingOutSince;
+        return ++timeouts;
+    }
+
+    /** Returns for how long calls have been timing out without a success. */
+    synchronized Duration timingOutFor(long now) {
+        return Duration.ofNanos(timeouts == 0 ? 0 : now - timingOutSince);
     }
 
     synchronized void onGoodCall() {
@@ -73,7 +83,7 @@ final class CallTimes {
             current.successes++;
             waitingSince = now;
             lastSuccessAt = now;
-            timedOutNanos = 0;
+            timeouts = 0;
         }
     }
 

@@ -46,16 +46,20 @@ final class HangingTasks {
     }
 
     /**
-     * Returns whether the call is late. A call that started before the latest success never is, because it may be a long part of a
-     * fan-out whose short parts have finished.
+     * Returns whether the call is late. A call that started before the latest success may be a long part of a fan-out whose short parts
+     * have finished. Such a call counts only while other calls wait for its slot, and only from that success on.
      */
-    boolean isLate(String task, long startNanos, long runningNanos) {
+    boolean isLate(String task, long startNanos, long runningNanos, boolean othersWait, long now) {
         Successes successes = successesByTask.get(task);
-        if (runningNanos <= PATIENCE.toNanos() || successes == null || startNanos - successes.lastAt < 0) {
+        if (successes == null || (startNanos - successes.lastAt < 0 && !othersWait)) {
+            return false;
+        }
+        long withoutSuccess = Math.min(runningNanos, now - successes.lastAt);
+        if (withoutSuccess <= PATIENCE.toNanos()) {
             return false;
         }
         Duration longest = successes.durations.percentile(100);
-        return longest != null && runningNanos > TIMES_LONGEST_CALL * longest.toNanos();
+        return longest != null && withoutSuccess > TIMES_LONGEST_CALL * longest.toNanos();
     }
 
     /** Returns whether a node hangs whose slots have all been taken for this time without a success, while the task succeeds elsewhere. */

@@ -212,6 +212,9 @@ public final class NodeHealth implements NodeHealthGate {
 
         private volatile @Nullable SlotUse slotUse;
 
+        /** Whether other calls have waited at this caller during this call. A weak node's calls outlast the queue of a fan-out. */
+        private volatile boolean othersHaveWaited;
+
         /** Whether the task has hung on several nodes during this call. */
         private volatile boolean taskHasHung;
 
@@ -241,7 +244,7 @@ public final class NodeHealth implements NodeHealthGate {
             SlotUse use = slotUse;
             return use != null
                     && !attempt.task().direct().slowAfterIsSet()
-                    && (use.hasWaited() || use.waitingCalls() > 0);
+                    && (use.hasWaited() || othersHaveWaited || use.waitingCalls() > 0);
         }
 
         @Override
@@ -296,18 +299,17 @@ public final class NodeHealth implements NodeHealthGate {
             }
         }
 
-        /** Returns whether this call has used up a long timeout, or whether shorter timeouts have kept all slots of the node for long. */
+        /** Returns whether this call has used up a long timeout, or whether the calls in all slots of the node have long been timing out. */
         private boolean showsHang(long tookNanos, long now) {
             Duration timeout = attempt.timeout();
-            if (timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0) {
-                return tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos();
+            if (timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
+                    && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos()) {
+                return true;
             }
             SlotUse use = slotUse;
             return use != null
-                    && hangingTasks.hangsOnOneNode(
-                            attempt.task().name(),
-                            Duration.ofNanos(times.addTimeout(countedNanos(now)) / use.slots()),
-                            now);
+                    && times.addTimeout(now - countedNanos(now)) >= use.slots()
+                    && hangingTasks.hangsOnOneNode(attempt.task().name(), times.timingOutFor(now), now);
         }
 
         @Override
@@ -410,8 +412,10 @@ public final class NodeHealth implements NodeHealthGate {
             TaskDefinition task = call.attempt.task();
             SlotUse slotUse = call.slotUse;
             long waitingFor = slotUse == null ? 0 : slotUse.waitingFor(now);
-            // A queued call without a SlotUse does not move, so room that appears later proves nothing against its
-            // node.
+            if (waitingFor > 0) {
+                call.othersHaveWaited = true;
+            }
+            // A call without a SlotUse does not move, so room that appears later proves nothing against its node.
             boolean hasFoundAllFull = call.countedSinceNanos != call.startNanos;
             if (slotUse == null
                     && isOverloaded(node, task, latest)
@@ -422,7 +426,8 @@ public final class NodeHealth implements NodeHealthGate {
                 call.recordIfSlow(thresholds.computeIfAbsent(call.times, key -> call.threshold(now)), now);
             }
             if (waitingFor > call.slowAfterNanos && !found.containsKey(node.incarnation())) {
-                String reason = "calls of task " + task.name() + " wait for a thread";
+                String reason =
+                        "calls of task " + task.name() + " wait for a " + (slotUse == null ? "thread" : "free slot");
                 NodeCondition overload = new NodeCondition(BreakerStatus.UP, reason, clock.instant());
                 found.put(node.incarnation(), overloads.getOrDefault(node.incarnation(), overload));
             }
@@ -452,12 +457,13 @@ public final class NodeHealth implements NodeHealthGate {
         for (TrackedCall call : callsInFlight) {
             TaskDefinition task = call.attempt.task();
             long counted = call.countedNanos(now);
+            SlotUse slotUse = call.slotUse;
+            int waitingCalls = slotUse == null ? 0 : slotUse.waitingCalls();
             if (counted > call.slowAfterNanos
                     && task.placement().role() != Role.MASTER
-                    && hangingTasks.isLate(task.name(), call.startNanos, counted)) {
+                    && hangingTasks.isLate(task.name(), call.startNanos, counted, waitingCalls > 0, now)) {
                 late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
-                SlotUse slotUse = call.slotUse;
-                waiting.merge(task.name(), slotUse == null ? 0 : slotUse.waitingCalls(), Math::max);
+                waiting.merge(task.name(), waitingCalls, Math::max);
             }
         }
         late.entrySet()

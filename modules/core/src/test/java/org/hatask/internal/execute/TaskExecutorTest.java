@@ -36,6 +36,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
+import org.hatask.Balance;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.Role;
@@ -127,6 +128,9 @@ class TaskExecutorTest {
             futures.add(future);
             return future;
         }
+
+        @HaTask(balance = Balance.CONSISTENT_HASH, slots = 1)
+        public void byKey(@TaskKey String key) {}
 
         @HaTask(role = Role.MASTER, limit = @Limit(ordered = true))
         public CompletableFuture<String> inOrder(@TaskKey String key) {
@@ -305,6 +309,30 @@ class TaskExecutorTest {
         await().until(() -> starts.get() == 2 * localThreads);
         assertThat(executor.queued()).isOne();
         assertThat(executor.overloadedTasks()).as("the finished runs were slow").isEmpty();
+    }
+
+    @Test
+    void theQueueOfAHotKeyIsAnOverloadHoweverLongItsRunsUsuallyTake() {
+        frozenNanos = System.nanoTime();
+        Semaphore permits = new Semaphore(0);
+        AtomicInteger starts = new AtomicInteger();
+        for (int i = 0; i < 3; i++) {
+            local(attempt("byKey", Duration.ofHours(1), 0), () -> {
+                starts.incrementAndGet();
+                permits.acquire();
+                return null;
+            });
+        }
+        await().until(() -> starts.get() == 1);
+        frozenNanos += Duration.ofSeconds(40).toNanos();
+        permits.release();
+        await().until(() -> starts.get() == 2 && executor.usualDuration("bean.byKey") != null);
+
+        frozenNanos += Duration.ofSeconds(40).toNanos();
+        assertThat(executor.overloadedTasks()).containsExactly("bean.byKey");
+
+        frozenNanos += Duration.ofSeconds(41).toNanos();
+        assertThat(executor.overloadedTasks()).as("the current run hangs").isEmpty();
     }
 
     /** Submits remote attempts until the node refuses one as busy, and returns how many the node has accepted. */

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.ToDoubleBiFunction;
 import java.util.stream.LongStream;
 import org.hatask.HaTask;
@@ -52,6 +53,26 @@ class GeneratedDetectionTest {
         /** Is called on one node only, as with {@code requires} or a single key of {@code consistent-hash}. */
         @HaTask
         public void pinned() {}
+
+        @HaTask
+        public CompletableFuture<Void> future() {
+            return null;
+        }
+
+        @HaTask(slots = 1)
+        public void oneSlot() {}
+
+        @HaTask(slots = 4)
+        public void fourSlots() {}
+
+        @HaTask(slots = 1, timeout = "20s")
+        public void shortTimeout() {}
+
+        @HaTask(slots = 2, timeout = "50s")
+        public void longerTimeout() {}
+
+        @HaTask(slots = 1, timeout = "1m")
+        public void longTimeout() {}
     }
 
     /** The calls of one task. Each call takes between {@code millis} and three times as long. */
@@ -62,6 +83,10 @@ class GeneratedDetectionTest {
             return "%s on %s: %d ms, %s/s".formatted(task.name(), nodes, millis, callsPerSecondAndNode);
         }
     }
+
+    private static final List<String> WITH_SLOTS = List.of("future", "oneSlot", "fourSlots");
+    private static final List<String> WITH_SLOTS_AND_ANY_TIMEOUT =
+            List.of("future", "oneSlot", "fourSlots", "shortTimeout", "longerTimeout", "longTimeout");
 
     private record RunningCall(AttemptPermit permit, long end) {}
 
@@ -99,6 +124,105 @@ class GeneratedDetectionTest {
                 .extracting(SickTask::task)
                 .containsExactly(hanging.task().name());
         assertThat(fixture.changes).as("%s", mix).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aWeakNodeKeepsItsWorkInRepeatedFanOuts(long seed) {
+        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
+        String weak = oneOf(ids());
+        int millis = oneOf(List.of(300, 1000, 3000));
+        int factor = oneOf(List.of(3, 4, 10));
+        int rounds = oneOf(List.of(4, 5, 12));
+        simulation.millis = node -> around(millis) * (node.equals(weak) ? factor : 1);
+
+        for (int i = 0; i < 10; i++) {
+            simulation.fanOut(rounds * ids().size() * simulation.slots);
+        }
+
+        assertThat(fixture.changes).isEmpty();
+        assertThat(fixture.sickTasks).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void fanOutsOfCallsOfFortySecondsMakeNoNodeSick(long seed) {
+        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
+        // A single node has no comparison.
+        fixture.members = fixture.members.subList(0, oneOf(List.of(1, ids().size())));
+        simulation.millis = node -> around(40_000);
+
+        for (int i = 0; i < 4; i++) {
+            simulation.fanOut(oneOf(List.of(1, 1, 5)) * ids().size() * simulation.slots + 1);
+        }
+
+        assertThat(fixture.changes).isEmpty();
+        assertThat(fixture.sickTasks).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNodeWithSlotsThatBecomesTenTimesSlowerUnderANormalLoadIsFoundAndNoOther(long seed) {
+        SlotSimulation simulation = withSlots(seed, List.of("future", "oneSlot", "fourSlots", "shortTimeout"));
+        // Even one slow slot must finish ten calls a minute.
+        int millis = oneOf(List.of(150, 300)) * (simulation.slots < 4 ? 1 : 3);
+        double rate = rateFor(0.2, simulation, millis);
+        String bad = oneOf(ids());
+        simulation.millis = node -> around(millis);
+        simulation.load(70, rate, random);
+
+        simulation.millis = node -> around(millis) * (node.equals(bad) ? 10 : 1);
+        simulation.load(120, rate, random);
+
+        assertThat(fixture.changes).startsWith(bad + " UP -> SICK").allMatch(change -> change.startsWith(bad));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNodeWhoseSlotsAllHangIsFoundUnderAnyLoadAndNoOther(long seed) {
+        SlotSimulation simulation = withSlots(seed, WITH_SLOTS_AND_ANY_TIMEOUT);
+        int millis = oneOf(List.of(300, 2000));
+        double rate = rateFor(oneOf(List.of(0.2, 0.9, 1.1)), simulation, millis);
+        String bad = oneOf(ids());
+        simulation.millis = node -> around(millis);
+        simulation.load(70, rate, random);
+        assertThat(fixture.changes).isEmpty();
+
+        simulation.millis = node -> around(millis) * (node.equals(bad) ? HANG_FACTOR : 1);
+        simulation.load(120, rate, random);
+
+        assertThat(fixture.changes).startsWith(bad + " UP -> SICK").allMatch(change -> change.startsWith(bad));
+        assertThat(fixture.sickTasks).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aTaskThatHangsInAllSlotsOfAllNodesIsFoundAndNoNode(long seed) {
+        SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
+        double rate = rateFor(oneOf(List.of(0.3, 1.1)), simulation, 1000);
+        simulation.millis = node -> around(1000);
+        simulation.load(70, rate, random);
+
+        simulation.millis = node -> 1000.0 * HANG_FACTOR;
+        simulation.load(120, rate, random);
+
+        assertThat(fixture.health.sickTasks()).hasSize(1);
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    private SlotSimulation withSlots(long seed, List<String> methods) {
+        random = new Random(new Random(seed).nextLong());
+        fixture = new HealthFixture(2 + random.nextInt(3));
+        return new SlotSimulation(fixture, Tasks.of(Desk.class, methods.get((int) (seed % methods.size()))));
+    }
+
+    /** Returns the calls per second that keep this share of all slots busy. */
+    private double rateFor(double share, SlotSimulation simulation, int millis) {
+        return share * ids().size() * simulation.slots * 1000 / millis;
+    }
+
+    private double around(int millis) {
+        return millis * (0.8 + 0.4 * random.nextDouble());
     }
 
     private void checkBadNode(long seed, int factor) {

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.hatask.Balance;
 import org.hatask.HaTask;
+import org.hatask.TaskKey;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -49,6 +51,15 @@ final class HealthFixture implements HealthListener {
 
         @HaTask(timeout = "600ms")
         public void brief() {}
+
+        @HaTask(balance = Balance.CONSISTENT_HASH, slowAfter = "1s")
+        public void byKey(@TaskKey String key) {}
+
+        @HaTask(slots = 4)
+        public void part() {}
+
+        @HaTask(slots = 4, slowAfter = "1s")
+        public void urgentPart() {}
     }
 
     static final TaskDefinition QUOTE = Tasks.of(SampleTasks.class, "quote");

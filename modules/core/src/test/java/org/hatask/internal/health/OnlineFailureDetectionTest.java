@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.stream.Stream;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,6 +131,47 @@ class OnlineFailureDetectionTest {
         tenCallsToN2();
 
         assertThat(fixture.advanceSeconds(2).admittedIds()).containsExactly("n1", "n3");
+    }
+
+    @Test
+    void theQueueOfAHotKeyIsNotSlownessAlthoughOtherNodesHaveRoom() {
+        TaskDefinition task = Tasks.of(HealthFixture.SampleTasks.class, "byKey");
+        for (int i = 0; i < 600; i++) {
+            fixture.startAttempt("n2", task);
+        }
+        // The heartbeat with the report arrives after the calls have become slow.
+        fixture.advanceSeconds(2);
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(task.name()), Map.of()));
+
+        assertThat(fixture.advanceSeconds(20).changes).isEmpty();
+        assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();
+    }
+
+    @Test
+    void callsThatWaitAtTheCallerShowAsAnOverloadUntilTheyHaveStarted() {
+        SlotSimulation simulation = new SlotSimulation(fixture, Tasks.of(HealthFixture.SampleTasks.class, "part"));
+        simulation.millis = node -> 500;
+
+        simulation.call(120);
+        simulation.load(2, 0, new Random(0));
+        assertThat(fixture.members)
+                .allSatisfy(node ->
+                        assertThat(fixture.health.overload(node).reason()).endsWith("wait for a free slot"));
+
+        simulation.load(10, 0, new Random(0));
+        assertThat(fixture.members).allMatch(node -> fixture.health.overload(node) == null);
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @Test
+    void aSetSlowAfterAlsoJudgesTheRunsOfAFanOutButNotTheirWait() {
+        SlotSimulation simulation =
+                new SlotSimulation(fixture, Tasks.of(HealthFixture.SampleTasks.class, "urgentPart"));
+        simulation.millis = node -> node.equals("n2") ? 2000 : 500;
+
+        simulation.fanOut(200);
+
+        assertThat(fixture.changes).containsExactly("n2 UP -> SICK");
     }
 
     @Test

@@ -291,7 +291,7 @@ class SlowerThanElsewhereTest {
             fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(), List.of(task.name()), Map.of()));
         }
         load(30, node -> HANG_MILLIS);
-        // From now on, the nodes report no overload and refuse further calls.
+        // From now on, the nodes report no overload, because their runs are slow.
         fixture.reports.clear();
         assertThat(fixture.sickTasks).isEmpty();
 
