@@ -38,6 +38,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
@@ -52,6 +53,9 @@ class MetricsTest {
 
         static final Semaphore entered = new Semaphore(0);
         static volatile CountDownLatch closed = new CountDownLatch(0);
+
+        @Value("${ha.node.id}")
+        String nodeId;
 
         @HaTask(role = Role.MASTER)
         public String price(String name) {
@@ -71,6 +75,12 @@ class MetricsTest {
             entered.release();
             closed.await(60, TimeUnit.SECONDS);
             return "held";
+        }
+
+        @HaTask(slots = 1)
+        public CompletableFuture<Boolean> part(String blockingNodes) throws InterruptedException {
+            boolean blocks = blockingNodes.contains(nodeId);
+            return CompletableFuture.completedFuture(!blocks || closed.await(60, TimeUnit.SECONDS));
         }
 
         @HaTask(balance = Balance.CONSISTENT_HASH, retry = @Retry(maxAttempts = 3, delay = "1ms"))
@@ -113,11 +123,10 @@ class MetricsTest {
                         TestNodes.ALL_AUTO_CONFIGURATIONS,
                         "management.endpoints.web.exposure.include=ha,health,prometheus",
                         "ha.task-store.metrics-refresh=1s",
-                        "ha.groups.accounts.partitions=8",
-                        "ha.executor.queue-capacity=0")
+                        "ha.groups.accounts.partitions=8")
                 .withTasksInH2();
         nodes.startAll("n1");
-        nodes.start("n2", "ha.executor.threads=1");
+        nodes.start("n2", "ha.executor.threads=1", "ha.executor.queue-capacity=0");
         nodes.awaitAgreement();
         nodes.makeMaster("n1");
     }
@@ -298,6 +307,48 @@ class MetricsTest {
         assertThat(grown(before, scrape("n1"), "ha_task_calls_seconds_count", "task=desk.hold"))
                 .isEqualTo(2);
         assertThat(grown(before, scrape("n1"), "ha_task_retries_total", "task=desk.hold"))
+                .isZero();
+    }
+
+    @Test
+    void callsThatWaitAtTheCallerAreShown() throws Exception {
+        Desk.closed = new CountDownLatch(1);
+        List<CompletableFuture<Boolean>> parts = new ArrayList<>();
+        try {
+            for (int i = 0; i < 7; i++) {
+                parts.add(desk("n1").part("n1 n2"));
+            }
+
+            // Each of the two nodes runs one call.
+            await().untilAsserted(() -> assertThat(scrape("n1").sum("ha_task_waiting", "task=desk.part"))
+                    .isEqualTo(5));
+            assertThat(scrape("n2").sum("ha_task_waiting", "task=desk.part")).isZero();
+        } finally {
+            Desk.closed.countDown();
+        }
+        assertThat(parts).allSatisfy(part -> assertThat(part).succeedsWithin(30, TimeUnit.SECONDS));
+        assertThat(scrape("n1").sum("ha_task_waiting", "task=desk.part")).isZero();
+    }
+
+    @Test
+    void aCallThatIsHandedBackCountsAsARefusalAndNotAsARetry() throws Exception {
+        Desk.closed = new CountDownLatch(1);
+        Scrape before = scrape("n1");
+        // The calls go to the nodes in turn, so one of these calls holds the slot of n1.
+        CompletableFuture<Void> ofOtherCaller =
+                CompletableFuture.allOf(desk("n2").part("n1"), desk("n2").part("n1"));
+        try {
+            await().untilAsserted(() -> {
+                assertThat(desk("n1").part("")).succeedsWithin(30, TimeUnit.SECONDS);
+                assertThat(grown(
+                                before, scrape("n1"), "ha_task_refusals_total", "task=desk.part", "reason=handed_back"))
+                        .isPositive();
+            });
+        } finally {
+            Desk.closed.countDown();
+        }
+        assertThat(ofOtherCaller).succeedsWithin(30, TimeUnit.SECONDS);
+        assertThat(grown(before, scrape("n1"), "ha_task_retries_total", "task=desk.part"))
                 .isZero();
     }
 

@@ -554,7 +554,7 @@ public record HaReport(
     public record CallTotals(long calls, double perSecond, long failures, long retries, long executed, int queued) {}
 
     /**
-     * The calls of one task that are waiting for an eligible node.
+     * The calls of one task that are waiting for an eligible node, or for a free slot.
      *
      * @param node the calling node
      * @param calls the number of waiting calls

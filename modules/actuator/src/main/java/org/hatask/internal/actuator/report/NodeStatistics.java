@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param queued the attempts that are waiting for a thread
  * @param tasks the statistics by name of the tasks that the node has called or executed
- * @param blocked the node's calls that are waiting for a node that may execute them, such as a new master
+ * @param blocked the node's calls that are waiting for a free slot, or for a node that may execute them, such as a new master
  * @param components the states of the node's {@code @MasterOnly} beans
  */
 public record NodeStatistics(

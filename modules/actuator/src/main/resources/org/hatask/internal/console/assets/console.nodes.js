@@ -98,7 +98,7 @@ function departedRow(node, now, columns, ...cells) {
 
 function condition(node) {
   const { status } = node.health;
-  const kind = status === 'UP' ? 'ok' : ['UNREACHABLE', 'SICK', 'UNFIT', 'FAILING'].includes(status) ? 'bad' : 'warn';
+  const kind = { UP: 'ok', OVERLOADED: 'info', UNREACHABLE: 'bad', SICK: 'bad', UNFIT: 'bad', FAILING: 'bad' }[status] ?? 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),
     (node.state === 'UP' || status !== 'UP') && badge(kind, status),

@@ -4,7 +4,7 @@ import { charts, loadActivity } from './console.activity.js';
 import { read } from './console.actuator.js';
 import { h } from './console.dom.js';
 import { membersInBrief } from './console.nodes.js';
-import { cell, empty, failed, figure, folded, link, longCell, meter, rowHeader, section, table, unknown } from './console.parts.js';
+import { cell, empty, figure, folded, link, longCell, meter, rowHeader, section, table, unknown } from './console.parts.js';
 import { failuresUrl, url } from './console.route.js';
 import { WAITING, countOf, unresolvedCount } from './console.tasks.js';
 import { duration, moment, number, rate, sum } from './console.text.js';
@@ -72,14 +72,14 @@ function running(report, age) {
     rows.length === 0 ? empty('No task is running.') : table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], rows));
 }
 
-/** Renders the calls that are waiting for an eligible node. */
+/** Renders the calls that are waiting for a node or for a free slot. That is normal in a fan-out, and the concerns show real problems. */
 function blocked(all, age) {
   return folded('Waiting calls', ['Waiting for a node', '#Calls', '#For', 'Reason'], all.map(({ task, node, calls, longestMillis, reason }) =>
     h('tr', { 'data-key': `${node} ${task}` },
       rowHeader(task, h('small', null, `on ${node}`)),
       figure('Calls', number(calls)),
       figure('For', duration(longestMillis + age)),
-      longCell('Reason', failed(reason)))));
+      longCell('Reason', reason))));
 }
 
 function comparedToUsual(elapsed, usual) {
