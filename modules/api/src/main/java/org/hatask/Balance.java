@@ -27,7 +27,7 @@ public enum Balance {
     /**
      * Chooses the calling node unless that node is busy, and otherwise behaves like {@link #LEAST_ACTIVE}. A node is busy when it runs
      * eight tasks per processor, and at least 16. If {@code ha.executor.threads} is set, that value applies instead. A call
-     * also leaves if this node's calls of the task fill its {@link HaTask#slots}, or if 16 of their futures are open.
+     * also leaves if the task's {@link HaTask#slots} on the calling node are taken, and another node has a free one.
      */
     LOCAL_FIRST
 }

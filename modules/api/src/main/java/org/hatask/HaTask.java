@@ -189,7 +189,7 @@ public @interface HaTask {
      * <p>The default for a direct call is {@code ha.failure-detection.slow-after}. Without that property, a call is slow if it takes
      * more than a second, and more than twice as long as on another node. If there is no node to compare with, only an {@code ANY} or
      * {@code WORKER} call can be slow, after 30 seconds. If the task has its own {@link #timeout()} of at least one minute, the default
-     * is at least half of that timeout.
+     * is at least half of that timeout. While calls wait for {@link #slots()}, only a duration that you have set makes a call slow.
      *
      * <p>A durable task or a scheduled run without this attribute is reported after three times its longest recent successful run, and at
      * least 30 seconds. If there is no such run, the threshold is the task's timeout, or else {@code ha.dispatch.timeout}.
@@ -244,19 +244,11 @@ public @interface HaTask {
     int priority() default 0;
 
     /**
-     * Sets how many times one node runs this method at once, up to 100,000. These slots belong to this task alone. Direct calls have one
-     * count, whether they come from this node, from another node or from a task. Durable tasks and scheduled runs have a second count.
+     * Limits how many calls of this task one node runs at once, up to 100,000. Further calls wait for a free slot, and the wait of a direct
+     * call counts towards its {@link #timeout}. Direct calls and stored tasks are counted separately. A pending future needs no slot.
      *
-     * <p>A further call waits for a slot, and that time is part of its {@link #timeout}. A method that ignores its interrupt keeps its slot.
-     * A direct call frees its slot when the method returns or suspends, even if its future or {@code Mono} is still pending. A task with
-     * slots that waits for another task can block until its timeout, if that task in turn needs one of the slots.
-     *
-     * <p>With the default, 0, stored tasks share {@code ha.durable.slots}, which protect the connection pool. The direct calls of a method
-     * that returns a {@code CompletableFuture} then get eight threads, or one for each processor if that is more, unless the method is
-     * {@code @Async} or ordered, or the node has virtual threads or sets {@code ha.executor.threads}.
-     *
-     * <p>Use a low number for a task that needs a processor, a device or much memory. Use a high number for a task that blocks without
-     * holding a database connection, for example for an HTTP response. A {@link #limit} applies in addition.
+     * <p>Use a low number for work that needs a processor or much memory. For the defaults, which 0 selects, see "Busy nodes" and "Run
+     * more tasks on a node" in the documentation.
      */
     int slots() default 0;
 

@@ -14,7 +14,8 @@
  *       <td>A heartbeat arrives over an open link.
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
- *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}). Or an
+ *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}), and no call is slow
+ *           while calls wait for slots ({@code SlotUse}). Or all slots of a task hang ({@code HangingTasks}). Or an
  *           operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
  *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
@@ -23,7 +24,8 @@
  *       <td>Like sick, but gets five calls as <em>probes</em>.
  *       <td>Sick again if too many probes are bad. Otherwise up, also after 30s without a probe.
  *   <tr><th>overloaded ({@code NodeHealth})
- *       <td>Calls wait for a thread although the runs are not slow, and at some time of that wait, no other node had room.
+ *       <td>Calls wait for a slot, at this caller or on the node. Or calls without slots wait for a thread although the runs
+ *           are not slow, and at some time of that wait, they could use no other node with room.
  *       <td>This time does not make a call slow.
  *       <td>The evidence ends.
  *   <tr><th>starting ({@code OwnMarks})
