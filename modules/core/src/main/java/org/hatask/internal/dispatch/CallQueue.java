@@ -147,6 +147,9 @@ final class CallQueue {
                 synchronized (CallQueue.this) {
                     lines.remove(entry);
                     waiting--;
+                    if (waiting == 0) {
+                        windows.values().forEach(NodeWindow::onEmptyQueue);
+                    }
                 }
                 entry = null;
                 wakeFirstCalls();

@@ -41,10 +41,17 @@ final class NodeWindow {
         occupied++;
     }
 
-    /** @param othersWait whether calls wait in the queue. The extra places last only as long as a burst of calls */
+    /** @param othersWait whether calls wait in the queue */
     void free(boolean othersWait) {
         occupied--;
-        if (occupied == 0 && !othersWait) {
+        if (!othersWait) {
+            onEmptyQueue();
+        }
+    }
+
+    /** Removes the extra places of an unused node, because the calls of the next burst may be long. */
+    void onEmptyQueue() {
+        if (occupied == 0) {
             extraPlaces = 0;
         }
     }
