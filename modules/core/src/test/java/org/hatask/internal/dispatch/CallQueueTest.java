@@ -1,0 +1,261 @@
+package org.hatask.internal.dispatch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.dispatch.SimulatedFleet.ELECTION_WAIT;
+import static org.hatask.internal.dispatch.SimulatedFleet.FOREVER;
+import static org.hatask.internal.dispatch.SimulatedFleet.MILLI;
+import static org.hatask.internal.dispatch.SimulatedFleet.SECOND;
+
+import io.github.resilience4j.circuitbreaker.CircuitBreaker;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.HaTask;
+import org.hatask.HaTaskRejectedException;
+import org.hatask.NoNodeAvailableException;
+import org.hatask.Retry;
+import org.hatask.TaskOutcome;
+import org.hatask.internal.dispatch.SimulatedFleet.Caller;
+import org.hatask.internal.dispatch.SimulatedFleet.SimulatedCall;
+import org.hatask.internal.dispatch.SimulatedFleet.Worker;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Tasks;
+import org.junit.jupiter.api.Test;
+
+/** Tests the rules for calls that wait at their caller, as far as {@link GeneratedFleetTest} does not. The clock is simulated. */
+class CallQueueTest {
+
+    @SuppressWarnings("unused")
+    static class Computation {
+
+        @HaTask(timeout = "1h")
+        public CompletableFuture<Void> patient() {
+            return null;
+        }
+
+        @HaTask(timeout = "10s")
+        public CompletableFuture<Void> urgent() {
+            return null;
+        }
+
+        @HaTask(timeout = "10s", retry = @Retry(maxAttempts = 2, delay = "0s"))
+        public CompletableFuture<Void> retried() {
+            return null;
+        }
+    }
+
+    private SimulatedFleet fleet;
+    private Caller caller;
+
+    private void start(String task) {
+        fleet = new SimulatedFleet(Tasks.of(Computation.class, task), MILLI, 1);
+        caller = fleet.newCaller();
+    }
+
+    private Worker join(int slots) {
+        return fleet.newWorker(slots, 1).join();
+    }
+
+    private static List<SimulatedCall> sent(List<SimulatedCall> calls) {
+        return calls.stream().filter(call -> !call.sentTo.isEmpty()).toList();
+    }
+
+    @Test
+    void theCallingThreadsTakeTurnsAndEachKeepsItsOrder() {
+        start("patient");
+        join(1);
+        List<SimulatedCall> fanOut = caller.fanOut(50, SECOND);
+
+        SimulatedCall single = caller.call(SECOND, 2, 0);
+        fleet.runUntilCallsEnd();
+
+        assertThat(single.endedAt).isBetween(fanOut.get(1).endedAt, fanOut.get(2).endedAt);
+        assertThat(fanOut.stream().map(call -> call.endedAt).toList()).isSorted();
+    }
+
+    @Test
+    void aRetryThatWaitsForAnotherNodeBlocksNoCallAndThrowsItsLastError() {
+        start("retried");
+        Worker full = join(1);
+        caller.takeFreePlaces(full);
+        Worker failing = join(1);
+        IOException error = new IOException();
+        failing.result = Outcome.Failed.of(error);
+        SimulatedCall retry = caller.call(100 * MILLI);
+        fleet.runFor(SECOND);
+        failing.result = new Outcome.Succeeded(null);
+
+        List<SimulatedCall> others = caller.fanOut(5, 100 * MILLI);
+        fleet.runFor(SECOND);
+
+        assertThat(others).allMatch(call -> call.endedAt > 0 && call.error == null);
+        assertThat(retry.endedAt).isZero();
+
+        fleet.runUntilCallsEnd();
+        assertThat(retry.startedOn).containsExactly(failing);
+        assertThat(retry.error).isSameAs(error);
+    }
+
+    @Test
+    void aCallWaitsForAFullHealthyNodeRatherThanUseAnExcludedOne() {
+        start("patient");
+        Worker healthy = join(1);
+        Worker excluded = join(8);
+        fleet.runFor(SECOND);
+        caller.breakers.getAllCircuitBreakers().stream()
+                .filter(breaker -> breaker.getName().endsWith(excluded.node().id()))
+                .forEach(CircuitBreaker::transitionToForcedOpenState);
+        fleet.runFor(SECOND);
+
+        List<SimulatedCall> calls = caller.fanOut(10, SECOND);
+        fleet.runUntilCallsEnd();
+
+        assertThat(calls).allSatisfy(call -> assertThat(call.sentTo).containsExactly(healthy));
+    }
+
+    @Test
+    void aCallThatCanNoLongerFinishIsNotRun() {
+        start("urgent");
+        join(1);
+
+        List<SimulatedCall> calls = caller.fanOut(20, 1500 * MILLI);
+        fleet.runUntilCallsEnd();
+
+        assertThat(sent(calls)).hasSizeBetween(5, 6).allMatch(call -> call.error == null);
+        assertThat(calls.subList(6, 20))
+                .allSatisfy(call -> assertThat(call.error)
+                        .isInstanceOfSatisfying(
+                                HaTaskRejectedException.class,
+                                error -> assertThat(error.outcome()).isEqualTo(TaskOutcome.NOT_RUN))
+                        .hasMessageContaining("free slot"));
+    }
+
+    @Test
+    void theWaitingCallsShareOneElectionWaitFromTheLossOfTheLastNode() {
+        start("patient");
+        Worker only = join(1);
+        List<SimulatedCall> waiting = caller.fanOut(20, FOREVER).subList(1, 20);
+        fleet.runFor(2 * ELECTION_WAIT);
+        long end = fleet.now() + ELECTION_WAIT;
+
+        only.leave();
+        fleet.every(SECOND, () -> caller.call(SECOND, fleet.now(), 0));
+        fleet.runFor(2 * ELECTION_WAIT);
+
+        assertThat(waiting).allSatisfy(call -> {
+            assertThat(call.endedAt).isBetween(end - SECOND, end + SECOND);
+            assertThat(call.error).isInstanceOf(NoNodeAvailableException.class);
+        });
+    }
+
+    @Test
+    void quickCallsGetAHundredExtraPlacesUntilTheirBurstEnds() {
+        start("patient");
+        Worker first = join(2);
+        Worker second = join(2);
+
+        caller.fanOut(2000, MILLI / 100);
+        fleet.runUntilCallsEnd();
+
+        assertThat(first.mostOpenAttempts).isEqualTo(102);
+        assertThat(second.mostOpenAttempts).isEqualTo(102);
+        assertThat(sent(caller.fanOut(200, SECOND))).hasSize(4);
+    }
+
+    @Test
+    void aNodeThatGetsNoneOfTheLastCallsOfABurstLosesItsExtraPlaces() {
+        start("patient");
+        Worker draining = join(2);
+        join(2);
+
+        caller.fanOut(2000, MILLI / 100);
+        fleet.after(10 * MILLI, draining::drain);
+        fleet.runUntilCallsEnd();
+
+        fleet.runFor(SECOND);
+        assertThat(caller.takeFreePlaces(draining)).isEqualTo(2);
+    }
+
+    @Test
+    void aLoopOfCancellationsStartsFewCalls() {
+        start("patient");
+        join(4);
+        List<SimulatedCall> calls = caller.fanOut(2000, SECOND);
+
+        for (SimulatedCall call : calls) {
+            call.cancel();
+            fleet.runFor(MILLI / 10);
+        }
+
+        assertThat(sent(calls)).hasSizeLessThanOrEqualTo(12);
+        fleet.runFor(SECOND);
+        assertThat(sent(caller.fanOut(10, SECOND))).hasSize(4);
+    }
+
+    @Test
+    void oneCandidateWithoutSlotsLeavesTheChoiceToTheStrategy() {
+        start("patient");
+        Worker withSlots = join(1);
+        List<SimulatedCall> calls = caller.fanOut(100, SECOND);
+
+        fleet.newWorker(100, 1).withoutPublishedSlots().join();
+        fleet.runFor(SECOND / 2);
+
+        assertThat(sent(calls)).hasSize(100);
+        assertThat(withSlots.mostOpenAttempts).isBetween(30, 70);
+    }
+
+    @Test
+    void eachDepthOfNestingHasItsOwnPlaces() {
+        start("patient");
+        join(1);
+        caller.fanOut(5, SECOND);
+
+        List<SimulatedCall> nested = List.of(caller.call(SECOND, 1, 1), caller.call(SECOND, 1, 1));
+
+        assertThat(sent(nested)).containsExactly(nested.get(0));
+    }
+
+    @Test
+    void aPendingFutureFreesItsPlaceOnce() {
+        start("patient");
+        Worker worker = join(1);
+        List<SimulatedCall> calls = caller.fanOut(3, SECOND);
+        fleet.runFor(100 * MILLI);
+
+        calls.get(0).lastAttempt.slotListener().onReturned();
+        fleet.runFor(100 * MILLI);
+
+        assertThat(sent(calls)).hasSize(2);
+        fleet.runUntilCallsEnd();
+        assertThat(caller.takeFreePlaces(worker)).isEqualTo(1);
+    }
+
+    @Test
+    void aNodeWhoseSlotsHangKeepsOnlyAsManyCalls() {
+        start("patient");
+        fleet.newWorker(4, 1e6).join();
+        join(4);
+
+        caller.fanOut(100, 100 * MILLI);
+        fleet.runFor(10 * SECOND);
+
+        assertThat(fleet.openCalls()).hasSize(4);
+    }
+
+    @Test
+    void aCallStaysOnItsNodeWhileNoOtherNodeWouldServeItSooner() {
+        start("patient");
+        join(1).holdSlots(FOREVER);
+        join(1).holdSlots(FOREVER);
+        fleet.runFor(3 * SECOND);
+
+        SimulatedCall call = caller.call(SECOND);
+        fleet.runFor(600 * SECOND);
+        assertThat(call.sentTo).hasSizeLessThanOrEqualTo(2);
+
+        Worker free = join(1);
+        fleet.runFor(SECOND);
+        assertThat(call.startedOn).containsExactly(free);
+    }
+}
