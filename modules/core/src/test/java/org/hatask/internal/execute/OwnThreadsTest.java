@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.HaTask;
 import org.hatask.Limit;
@@ -67,6 +68,26 @@ class OwnThreadsTest {
     }
 
     abstract static class StudioBean implements Studio {}
+
+    /** Counts the reports to the caller of an attempt. */
+    private static final class Reports implements SlotListener {
+
+        final AtomicInteger waits = new AtomicInteger();
+        final AtomicInteger returns = new AtomicInteger();
+        volatile boolean wantsAttemptBack;
+
+        @Override
+        public boolean onWaiting() {
+            boolean answer = wantsAttemptBack;
+            waits.incrementAndGet();
+            return answer;
+        }
+
+        @Override
+        public void onReturned() {
+            returns.incrementAndGet();
+        }
+    }
 
     private final Node self = aNode("n1", "i1").at("http://localhost:1").build();
     private final AtomicLong nanos = new AtomicLong(1);
@@ -170,6 +191,76 @@ class OwnThreadsTest {
         executor.submit(attempt("render", 0), blocks, Mockito.mock(Journal.class));
 
         awaitRunningAndQueued(3, 0);
+    }
+
+    @Test
+    void aWaitingCallIsReportedUntilItsCallerWantsItBack() {
+        start(DEFAULTS);
+        Reports ofRunning = new Reports();
+        Reports ofWaiting = new Reports();
+        remote("render");
+        executor.submit(attempt("render", 0).observedBy(Trace.NONE, ofRunning), blocks, null);
+        awaitRunningAndQueued(2, 0);
+        CompletableFuture<Outcome> waiting =
+                executor.submitLocal(attempt("render", 0).observedBy(Trace.NONE, ofWaiting), blocks);
+        assertThat(executor.fullTasks())
+                .containsOnlyKeys(Tasks.of(StudioBean.class, "render").name());
+
+        for (int reports : new int[] {1, 2}) {
+            nanos.addAndGet(SlotListener.WAIT_REPORT_INTERVAL.toNanos());
+            await().until(() -> ofWaiting.waits.get() == reports);
+        }
+        assertThat(waiting).isNotDone();
+        ofWaiting.wantsAttemptBack = true;
+        nanos.addAndGet(SlotListener.WAIT_REPORT_INTERVAL.toNanos());
+
+        assertHandedBack(waiting);
+        assertThat(ofRunning.waits).hasValue(0);
+        awaitRunningAndQueued(2, 0);
+    }
+
+    @Test
+    void aRecallHandsBackOnlyACallThatHasNotStarted() {
+        start(DEFAULTS);
+        CompletableFuture<Outcome> running = remote("render");
+        remote("render");
+        awaitRunningAndQueued(2, 0);
+        CompletableFuture<Outcome> waiting = remote("render");
+
+        executor.attempts().handBack("t1", 1);
+        executor.attempts().handBack("t3", 1);
+
+        assertHandedBack(waiting);
+        returns.release(2);
+        assertThat(running).succeedsWithin(LONG).isInstanceOf(Outcome.Succeeded.class);
+    }
+
+    private static void assertHandedBack(CompletableFuture<Outcome> outcome) {
+        assertThat(outcome)
+                .succeedsWithin(LONG)
+                .isInstanceOfSatisfying(
+                        Outcome.Refused.class,
+                        refused -> assertThat(refused.refusal()).isEqualTo(Refusal.HANDED_BACK));
+    }
+
+    @Test
+    void onlyAPendingFutureIsReportedAsReturned() {
+        start(DEFAULTS);
+        Reports ofPending = new Reports();
+        Reports ofCompleted = new Reports();
+
+        executor.submit(
+                attempt("renderLater", 0).observedBy(Trace.NONE, ofPending),
+                BodyInvoker.running(CompletableFuture::new),
+                null);
+        CompletableFuture<Outcome> completed = executor.submit(
+                attempt("renderLater", 0).observedBy(Trace.NONE, ofCompleted),
+                BodyInvoker.running(() -> CompletableFuture.completedFuture(null)),
+                null);
+
+        await().until(() -> ofPending.returns.get() == 1);
+        assertThat(completed).succeedsWithin(LONG);
+        assertThat(ofCompleted.returns).hasValue(0);
     }
 
     @Test
