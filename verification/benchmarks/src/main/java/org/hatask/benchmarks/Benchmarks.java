@@ -16,6 +16,8 @@ import org.hatask.benchmarks.growth.NodeHostProcess;
 import org.hatask.benchmarks.local.LocalBenchmark;
 import org.hatask.benchmarks.masters.LedgerNode;
 import org.hatask.benchmarks.masters.MastersBenchmark;
+import org.hatask.benchmarks.slots.SlotsBenchmark;
+import org.hatask.benchmarks.slots.SlotsNode;
 import org.hatask.benchmarks.starter.StarterBenchmark;
 import org.hatask.benchmarks.web.ComputeBenchmark;
 import org.hatask.benchmarks.web.WebBenchmark;
@@ -34,6 +36,7 @@ public final class Benchmarks {
               mixed       latency of short calls while long and large calls are running, and recovery from overload
               web         HTTP load on controllers that call tasks, compared with the same methods without the annotation
               compute     one request that spreads a computation over two nodes, compared with eight threads on one node
+              slots       a fan-out beside a weak node, while a node starts, and with empty methods over a slow link
               node-death  failed and delayed calls when one of three servers is killed
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)
@@ -58,6 +61,7 @@ public final class Benchmarks {
                 case "mixed" -> MixedBenchmark.run(new Arguments(rest));
                 case "web" -> WebBenchmark.run(new Arguments(rest));
                 case "compute" -> ComputeBenchmark.run(new Arguments(rest));
+                case "slots" -> SlotsBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));
                 case "durable" -> DurableBenchmark.run(new Arguments(rest));
                 case "chart" -> Chart.run(new Arguments(rest));
@@ -70,6 +74,7 @@ public final class Benchmarks {
                 case "durable-node" -> DurableProcess.run(rest);
                 case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
                 case "web-node" -> WebNode.serve(Integer.parseInt(rest[0]), rest[1], rest[2]);
+                case "slots-node" -> SlotsNode.serve();
                 case "nodes" -> NodeHostProcess.serve(Integer.parseInt(rest[0]));
                 case "zookeeper" -> CountingZooKeeper.serve();
                 default -> throw new IllegalArgumentException("'" + benchmark + "' is not a known benchmark.");

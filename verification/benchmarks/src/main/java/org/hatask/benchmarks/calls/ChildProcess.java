@@ -46,6 +46,11 @@ public final class ChildProcess implements AutoCloseable {
         return start(List.of(), System.getProperty("java.class.path"), javaOptions, arguments);
     }
 
+    /** Works like {@link #start(List, String...)}, but with the version of HA Task that {@code BENCHMARKS_BEFORE} names. */
+    public static ChildProcess startEarlierVersion(List<String> javaOptions, String... arguments) throws IOException {
+        return start(List.of(), Contenders.BEFORE.classPath(), javaOptions, arguments);
+    }
+
     /** Works like {@link #start(List, String...)}, but the process may use only the processor with this number. */
     public static ChildProcess startOnCore(int core, List<String> javaOptions, String... arguments) throws IOException {
         return start(

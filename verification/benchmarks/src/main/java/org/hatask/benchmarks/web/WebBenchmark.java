@@ -72,7 +72,7 @@ public final class WebBenchmark implements AutoCloseable {
         }
     }
 
-    static List<String> select(Arguments arguments, String option, List<String> all) {
+    public static List<String> select(Arguments arguments, String option, List<String> all) {
         List<String> selected =
                 List.of(arguments.text(option, String.join(",", all)).split(","));
         if (!all.containsAll(selected)) {
