@@ -81,6 +81,9 @@ public final class Dispatcher implements AutoCloseable {
     /** The futures that end the current waits of calls. */
     private final Set<CompletableFuture<?>> waits = ConcurrentHashMap.newKeySet();
 
+    /** Those of the {@link #waits} that a change of the cluster ends. */
+    private final Set<CompletableFuture<?>> waitsForChange = ConcurrentHashMap.newKeySet();
+
     private volatile boolean stopped;
 
     /**
@@ -160,6 +163,15 @@ public final class Dispatcher implements AutoCloseable {
                 new KeyQueues(executor.queueCapacity()),
                 new WaitLimit(),
                 queues);
+        endWaitsOnNextChange();
+    }
+
+    /** One callback serves all calls. With a callback for each call, the end of each wait would scan the callbacks of all others. */
+    private void endWaitsOnNextChange() {
+        cluster.view().changed().thenRun(() -> {
+            endWaitsOnNextChange();
+            List.copyOf(waitsForChange).forEach(wait -> wait.complete(null));
+        });
     }
 
     /**
@@ -363,21 +375,26 @@ public final class Dispatcher implements AutoCloseable {
 
     /**
      * Returns a future that completes when the wait is over: on the action's wake signal, when this node stops, or when
-     * the time is up. The future must complete in every case, because only then does {@code anyOf} remove its callback
-     * from the wake signal, which may live for a long time.
+     * the time is up.
      */
     @SuppressWarnings("CollectionUndefinedEquality") // Futures are compared by identity.
     private CompletableFuture<?> wakeUp(TaskCallState state, Action.Wait wait) {
-        CompletableFuture<Void> timer = Timeouts.completeAfter(
+        CompletableFuture<Void> wakeUp = Timeouts.completeAfter(
                 new CompletableFuture<>(), null, wait.atMost().toNanos());
-        CompletableFuture<?> wakeUp = CompletableFuture.anyOf(wait.wake(), timer);
         waits.add(wakeUp);
+        if (wait.wake() == cluster.view().changed()) {
+            waitsForChange.add(wakeUp);
+        }
+        // Not an else, because the view may have changed just before the wait was added.
+        if (wait.wake() != cluster.view().changed()) {
+            wait.wake().whenComplete((done, error) -> wakeUp.complete(null));
+        }
         wakeUp.thenRun(() -> {
-            timer.complete(null); // Frees the timer's entry.
             waits.remove(wakeUp);
+            waitsForChange.remove(wakeUp);
         });
         if (stopped) {
-            timer.complete(null);
+            wakeUp.complete(null);
         }
         if (wait.obstacle() != null) {
             state.statistics().recordBlocked(wait.obstacle(), wakeUp);

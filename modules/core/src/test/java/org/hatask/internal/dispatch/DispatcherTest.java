@@ -163,6 +163,23 @@ class DispatcherTest {
         assertThat(dispatcher.statistics(task("evict")).calls()).isEqualTo(1);
     }
 
+    /** Removing a callback scans all others, so a callback for each call would make a backlog quadratic. */
+    @Test
+    void callsThatWaitForANodeAddNoCallbacksToTheViewAndContinueWhenItChanges() {
+        answer.complete(new Outcome.Succeeded("done"));
+        for (int round = 0; round < 2; round++) {
+            cluster.setMembers(List.of(), OperatorCommands.NONE);
+            int before = cluster.view().changed().getNumberOfDependents();
+
+            List<CompletableFuture<Object>> calls = List.of(callLater(), callLater());
+
+            assertThat(calls).noneMatch(CompletableFuture::isDone);
+            assertThat(cluster.view().changed().getNumberOfDependents()).isEqualTo(before);
+            cluster.setMembers(List.of(node("n2")), OperatorCommands.NONE);
+            assertThat(calls).allSatisfy(call -> assertThat(call).isCompletedWithValue("done"));
+        }
+    }
+
     @Test
     void aCallToAllNodesNamesAMemberWithoutLinks() {
         cluster.setMembers(List.of(self, node("n2").withLinks(NodeLinks.NONE)), OperatorCommands.NONE);
