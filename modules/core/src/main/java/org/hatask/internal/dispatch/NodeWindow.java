@@ -34,7 +34,7 @@ final class NodeWindow {
         if (closed > 0 && now - closedUntil >= 0) {
             closed = 0;
         }
-        return occupied + closed < slots + extraPlaces;
+        return occupied + closed - extraPlaces < slots;
     }
 
     void occupy() {

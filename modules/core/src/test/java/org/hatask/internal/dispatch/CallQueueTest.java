@@ -177,6 +177,15 @@ class CallQueueTest {
     }
 
     @Test
+    void extraPlacesDoNotOverflowTheLargestNumberOfSlots() {
+        NodeWindow window = new NodeWindow();
+
+        window.onSuccess(0, MILLI, true);
+
+        assertThat(window.hasRoom(Integer.MAX_VALUE, MILLI)).isTrue();
+    }
+
+    @Test
     void aLoopOfCancellationsStartsFewCalls() {
         start("patient");
         join(4);
