@@ -81,18 +81,14 @@ final class CallQueue {
         return window(node).isContended(health.isFull(node, task), now);
     }
 
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The counter changes under the monitor.
     private void wakeFirstCalls() {
         List<CompletableFuture<Void>> signals;
         synchronized (this) {
-            countWakeUp();
+            wakeUps++;
             signals = waiting == 0 ? List.of() : lines.wakeSignals();
         }
         signals.forEach(signal -> signal.complete(null));
-    }
-
-    @SuppressWarnings("NonAtomicVolatileUpdate") // The caller holds the monitor.
-    private void countWakeUp() {
-        wakeUps++;
     }
 
     /** The position of one attempt in the queue. Only one thread at a time uses a ticket. */
@@ -165,7 +161,10 @@ final class CallQueue {
             lastFullAt = now;
         }
 
-        /** Returns the later of this time and the last {@link #recordAllFull} of any call. */
+        /**
+         * Returns the later of this time and the last {@link #recordAllFull} of any call. The wait for a slot must not use up {@code
+         * ha.election.wait}, and only the first call of a line has seen that there were nodes.
+         */
         long notBeforeAllFull(long time) {
             Long full = lastFullAt;
             return full != null && full - time > 0 ? full : time;

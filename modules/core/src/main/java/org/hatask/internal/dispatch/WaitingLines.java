@@ -13,8 +13,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Orders the calls that wait in one {@link CallQueue}. The calls that avoid the same nodes form one <em>line</em>, so the first call of a
- * line can use every place that a later one could. Within a line, the calling threads take turns, and the oldest call of a thread comes
- * first. The monitor of the queue guards all state.
+ * line can use every place that a later one could, unless it has too little time left for a slow node. Within a line, the calling threads
+ * take turns, and the oldest call of a thread comes first. The monitor of the queue guards all state.
  */
 final class WaitingLines {
 

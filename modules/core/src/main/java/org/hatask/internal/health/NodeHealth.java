@@ -251,6 +251,7 @@ public final class NodeHealth implements NodeHealthGate {
         public void complete(Outcome outcome, long now) {
             if (outcome instanceof Outcome.Refused refused && refused.refusal() == Refusal.HANDED_BACK) {
                 abandon();
+                return;
             }
             if (!callsInFlight.remove(this)) {
                 return;
