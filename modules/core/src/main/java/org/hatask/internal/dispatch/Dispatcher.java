@@ -415,7 +415,7 @@ public final class Dispatcher implements AutoCloseable {
         TaskCallState state = stateOf(task);
         AsyncCall call = new AsyncCall(state, snapshot, newExecution(task, state, arguments, depth), depth);
         Runnable finished = register();
-        call.result.whenComplete((value, error) -> finished.run());
+        call.whenDone(finished);
         call.advance();
         return call.result;
     }
@@ -444,7 +444,15 @@ public final class Dispatcher implements AutoCloseable {
             this.arguments = arguments;
             this.execution = execution;
             this.depth = depth;
-            result.whenComplete((value, error) -> cancelIfCancelled());
+            whenDone(this::cancelIfCancelled);
+        }
+
+        /** Avoids {@code whenComplete}, which creates a further exception for each cancelled call of a fan-out. */
+        void whenDone(Runnable action) {
+            result.handle((value, error) -> {
+                action.run();
+                return this;
+            });
         }
 
         /** Must also follow each change of the pending futures, because the call may have been cancelled before that change. */
