@@ -212,6 +212,11 @@ class FreeSlotsTest {
         List<CompletableFuture<?>> calls = occupyBothNodes(CALLS);
 
         CompletableFuture<Void> stopped = cluster.beginStop(callerNode.id());
+        // A node gets calls until its member record shows the drain.
+        await().until(() -> callerNode.bean(Engine.class).cluster().state().view().members().stream()
+                        .filter(Node::canReceiveTasks)
+                        .count()
+                == 1);
         caller.open();
         awaitSuccesses(calls, 1);
         other.open();
@@ -219,6 +224,24 @@ class FreeSlotsTest {
         awaitSuccesses(calls, CALLS);
         assertThat(caller.starts()).isOne();
         stopped.join();
+    }
+
+    @Test
+    @Extended
+    void aBlockingCallbackOfOneWaitingCallHoldsUpNoOther() throws Exception {
+        Semaphore callbacks = new Semaphore(0);
+        for (CompletableFuture<?> waiting : occupyBothNodes(4).subList(2, 4)) {
+            waiting.whenComplete((result, error) -> callbacks.acquireUninterruptibly());
+        }
+
+        // Fails the waiting calls.
+        callerNode.bean(Engine.class).dispatcher().close();
+
+        try {
+            await().until(() -> callbacks.getQueueLength() == 2);
+        } finally {
+            callbacks.release(2);
+        }
     }
 
     @Test
@@ -298,7 +321,8 @@ class FreeSlotsTest {
         calls.forEach(call -> call.cancel(true));
 
         await().until(() -> report().blocked().isEmpty());
-        assertThat(caller.starts() + other.starts()).isLessThan(1_000);
+        // Each slot may start ten calls for each second that the loop takes.
+        assertThat(caller.starts() + other.starts()).isLessThan(5_000);
         assertThat(links()).extracting(LinkInfo::since).contains(link.since());
     }
 
