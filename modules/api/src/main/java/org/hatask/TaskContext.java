@@ -160,6 +160,40 @@ public interface TaskContext {
     boolean isCancelled();
 
     /**
+     * Registers a resource that HA Task closes when it {@linkplain #isCancelled() stops} this attempt, for any cause. Use this for work
+     * that an interrupt does not end, such as a read from a socket or from a child process.
+     *
+     * <pre>
+     * try (Socket socket = new Socket(host, port);
+     *         var registration = TaskContext.current().closeOnStop(socket)) {
+     *     return socket.getInputStream().readAllBytes();
+     * }
+     * </pre>
+     *
+     * <p>HA Task closes each resource once, on a separate thread without a context, and does not wait for that thread. If the attempt is
+     * already stopped, this method closes the resource on the calling thread. An exception of {@code close} is only logged. The cause of
+     * the stop still determines the outcome, whatever the method then throws.
+     *
+     * <p>Nothing is closed if the attempt ends without a stop. An attempt that returns a future ends when the future completes. The
+     * resources of a {@link MasterOnly} bean are closed during the bean's stop, when its scheduled methods and listeners have finished or are
+     * interrupted. Any thread may call this method. In a context of your own, such as a fake in a unit test, this method does nothing.
+     *
+     * @param resource the resource, or an action such as {@code process::destroyForcibly}; not null
+     * @return the handle that removes the registration
+     */
+    default Registration closeOnStop(AutoCloseable resource) {
+        return () -> {};
+    }
+
+    /** Removes a resource that was passed to {@link TaskContext#closeOnStop}. */
+    interface Registration extends AutoCloseable {
+
+        /** Removes the registration without closing the resource. Does nothing after a stop, or when called again. Thread-safe. */
+        @Override
+        void close();
+    }
+
+    /**
      * Reports the progress of a durable task as a human-readable text, which appears in {@link DurableTask#progress()}. The text is
      * stored asynchronously, so a later text may replace it before it is written. Texts are truncated to 200 characters. Does nothing
      * if the task is not durable.

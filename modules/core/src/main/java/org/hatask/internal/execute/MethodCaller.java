@@ -87,7 +87,7 @@ final class MethodCaller {
         } catch (RuntimeException | Error e) {
             // This error is the engine's: call() returns the errors of the method.
             returned = new MethodResult(
-                    RunObserver.NONE, null, e, runningAttempt.stopState().cause());
+                    RunObserver.NONE, null, e, runningAttempt.stopState().cause(), true);
         } finally {
             runningAttempt.stopState().detachThread();
             threadState.clear(runningAttempt);
@@ -120,12 +120,14 @@ final class MethodCaller {
      *
      * @param observed the observer to notify of the outcome
      * @param stop why the attempt was stopped before the method finished; null if it was not stopped
+     * @param ended false if the method has returned a future that had not succeeded yet
      */
     private record MethodResult(
             RunObserver observed,
             @Nullable Object result,
             @Nullable Throwable error,
-            @Nullable StopCause stop) {}
+            @Nullable StopCause stop,
+            boolean ended) {}
 
     /**
      * Calls the method. Scopes that observers open on the thread, such as a trace, are closed when the method returns.
@@ -156,9 +158,12 @@ final class MethodCaller {
         } catch (Throwable e) {
             error = e;
         }
-        StopCause stop = runningAttempt.stopCauseAtFinish(error != null);
+        boolean awaitsFuture = attempt.task().signature().async()
+                && result instanceof CompletableFuture<?> future
+                && (!future.isDone() || future.isCompletedExceptionally());
+        StopCause stop = awaitsFuture ? null : runningAttempt.end(error != null);
         observed.returned();
-        return new MethodResult(observed, result, error, stop);
+        return new MethodResult(observed, result, error, stop, !awaitsFuture);
     }
 
     private void restoreCallerContext(RunningAttempt runningAttempt) {
@@ -241,8 +246,6 @@ final class MethodCaller {
     /** Finishes the attempt when the returned future completes. Stopping the attempt cancels the future. */
     private void finishWhenComplete(
             RunningAttempt runningAttempt, long startNanos, CompletableFuture<?> future, MethodResult returned) {
-        // If the future had already succeeded when the method returned, a later stop must not replace its result.
-        boolean doneOnReturn = future.isDone() && !future.isCompletedExceptionally();
         // Cancelling a plain future does not stop its work, which the next task of a limit would then overlap.
         if (!runningAttempt.holdsLimit() || future.getClass() != CompletableFuture.class) {
             runningAttempt.stopState().onStop(() -> cancellations.execute(() -> cancel(runningAttempt, future)));
@@ -251,13 +254,15 @@ final class MethodCaller {
         Executor finisher = runningAttempt.children() == null ? Runnable::run : cancellations;
         future.whenComplete((value, error) -> finisher.execute(() -> {
             try {
-                StopCause stop = doneOnReturn ? returned.stop() : runningAttempt.stopCauseAtFinish(error != null);
+                // If the future had already succeeded when the method returned, a later stop must not replace its
+                // result.
+                StopCause stop = returned.ended() ? returned.stop() : runningAttempt.end(error != null);
                 Throwable cause =
                         error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
                 if (cause != null) {
                     warnIfCommitted(runningAttempt);
                 }
-                finish(runningAttempt, startNanos, new MethodResult(returned.observed(), value, cause, stop));
+                finish(runningAttempt, startNanos, new MethodResult(returned.observed(), value, cause, stop, true));
             } catch (RuntimeException | Error e) {
                 runningAttempt.recordEngineError(e);
             }

@@ -279,6 +279,20 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
                 : reason;
     }
 
+    /**
+     * Records that the method or its future has finished, and returns the {@link #stopCauseAtFinish}. The {@link StopCallbacks} run if
+     * and only if the result is not null, also if a stop arrives at the same moment.
+     */
+    @Nullable
+    StopCause end(boolean threw) {
+        StopCause cause = stopCauseAtFinish(threw);
+        if (cause == null && stopState.callbacks().tryDiscard()) {
+            return null;
+        }
+        stopState.callbacks().stop();
+        return cause != null ? cause : stopState.cause();
+    }
+
     private boolean hasLostMastership() {
         return isForMaster() && !mastership.isHeld(attempt.partition(), attempt.epoch());
     }
@@ -321,6 +335,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     @Override
     public boolean isCancelled() {
         return stopState.cause() != null;
+    }
+
+    @Override
+    public Registration closeOnStop(AutoCloseable resource) {
+        return stopState.callbacks().register(this, resource);
     }
 
     @Override

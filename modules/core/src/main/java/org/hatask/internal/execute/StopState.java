@@ -34,6 +34,7 @@ final class StopState {
     }
 
     private final LongSupplier nanoTime;
+    private final StopCallbacks callbacks = new StopCallbacks();
     private volatile boolean started;
     private @Nullable Thread thread;
     private @Nullable StopCause stopCause;
@@ -97,7 +98,11 @@ final class StopState {
         }
     }
 
-    /** Stops the attempt by interrupting its thread. Only the first call has an effect. */
+    StopCallbacks callbacks() {
+        return callbacks;
+    }
+
+    /** Stops the attempt by starting its callbacks and interrupting its thread. Only the first call has an effect. */
     void stop(StopCause reason) {
         Runnable action;
         synchronized (this) {
@@ -107,6 +112,8 @@ final class StopState {
             stopCause = reason;
             stoppedNanos = nanoTime.getAsLong();
             action = onStop;
+            // Before the interrupt, which may make the method remove its registrations.
+            callbacks.stop();
             if (thread != null) {
                 interruptSent = true;
                 thread.interrupt();

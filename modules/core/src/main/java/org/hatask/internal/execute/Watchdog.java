@@ -92,6 +92,10 @@ final class Watchdog {
     private void watch() {
         long now = nanoTime.getAsLong();
         for (RunningAttempt runningAttempt : attempts.all()) {
+            if (runningAttempt.isCancelled()) {
+                // Memory or threads may have been lacking at the time of the stop.
+                runningAttempt.stopState().callbacks().stop();
+            }
             Throwable error = runningAttempt.engineError();
             if (error == null) {
                 attempts.stopIfOverdue(runningAttempt, now);

@@ -18,6 +18,7 @@ import org.hatask.TaskStep;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.StopCallbacks;
 import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.ReflectionUtils;
@@ -50,6 +51,7 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
     private final Set<Thread> interrupted = new HashSet<>();
     private final Map<Method, String> failuresByMethod = new ConcurrentHashMap<>();
     private final CompletableFuture<Void> idle = new CompletableFuture<>();
+    private final StopCallbacks stopCallbacks = new StopCallbacks();
     private volatile RunPhase phase = RunPhase.STARTING;
 
     ComponentRun(ComponentDefinition definition, long epoch, int number, String nodeId, Mastership mastership) {
@@ -153,6 +155,7 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
     }
 
     synchronized void interrupt() {
+        stopCallbacks.stop();
         invocations.stream().filter(interrupted::add).forEach(Thread::interrupt);
     }
 
@@ -220,6 +223,11 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
     @Override
     public boolean isCancelled() {
         return phase.compareTo(RunPhase.CLOSED) >= 0 || !isHeld();
+    }
+
+    @Override
+    public Registration closeOnStop(AutoCloseable resource) {
+        return stopCallbacks.register(this, resource);
     }
 
     @Override

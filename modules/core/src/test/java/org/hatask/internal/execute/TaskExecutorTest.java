@@ -983,6 +983,119 @@ class TaskExecutorTest {
         assertThat(thread).succeedsWithin(LONG).asString().startsWith("ha-cancel-");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"timeout", "cancellation", "departed caller", "claim", "mastership", "shutdown"})
+    void everyStopClosesTheResourcesAndKeepsItsOutcome(String cause) throws Exception {
+        heldEpoch.set(4);
+        executor.masterAdmission().open(4);
+        CompletableFuture<String> closedOn = new CompletableFuture<>();
+        AutoCloseable blocking = desk.leave::await;
+        CompletableFuture<Outcome> outcome = local(attempt("master", LONG, 4), () -> {
+            TaskContext context = TaskContext.current();
+            context.closeOnStop(blocking);
+            context.closeOnStop(() -> closedOn.complete(Thread.currentThread().getName()));
+            context.closeOnStop(blocking);
+            context.closeOnStop(() -> {
+                throw new AssertionError("from the test");
+            });
+            desk.entered.countDown();
+            closedOn.join(); // Ignores the interrupt, like a read from a socket.
+            throw new IOException("the socket is closed");
+        });
+        desk.entered.await();
+
+        switch (cause) {
+            case "timeout" -> pass(LONG);
+            case "cancellation" -> executor.attempts().cancel("t1", 1, "test");
+            case "departed caller" -> executor.attempts().stopForDepartedCaller(attempt -> true);
+            case "claim" -> executor.attempts().interrupt("t1", 1, "test");
+            case "mastership" -> executor.stopMasterTasks(Partition.CLUSTER, 4);
+            default -> executor.close();
+        }
+
+        assertThat(closedOn).succeedsWithin(LONG).asString().startsWith("ha-close-");
+        switch (cause) {
+            case "timeout" -> assertThat(outcome.join()).asString().contains("after its timeout");
+            case "cancellation" -> assertThat(outcome.join()).isEqualTo(new Outcome.Cancelled());
+            case "departed caller" -> assertThat(outcome.join()).asString().contains("had left the cluster");
+            default -> assertInterrupted(outcome);
+        }
+    }
+
+    @Test
+    void aStopClosesTheResourcesOfAPendingFuture() {
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        CompletableFuture<String> closed = new CompletableFuture<>();
+        CompletableFuture<Outcome> outcome = local(attempt("later"), () -> {
+            TaskContext.Registration registration = TaskContext.current().closeOnStop(() -> closed.complete("closed"));
+            future.whenComplete((value, error) -> registration.close());
+            return future;
+        });
+        await().until(() -> future.getNumberOfDependents() == 2);
+
+        executor.attempts().cancel("t1", 1, "test");
+
+        assertThat(closed).succeedsWithin(LONG);
+        assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Cancelled());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"context", "later"})
+    void aStopThatArrivesAfterTheEndClosesNothing(String method) {
+        CompletableFuture<RunningAttempt> ended = new CompletableFuture<>();
+        CompletableFuture<Object> future = new CompletableFuture<>();
+        CompletableFuture<Outcome> outcome = local(attempt(method), () -> {
+            ended.complete((RunningAttempt) TaskContext.current());
+            return method.equals("later") ? future : "done";
+        });
+        await().until(() -> outcome.isDone() || future.getNumberOfDependents() > 0);
+        future.complete("done");
+        assertThat(outcome).succeedsWithin(LONG).isEqualTo(new Outcome.Succeeded("done"));
+        AtomicBoolean closed = new AtomicBoolean();
+
+        ended.join().stopState().stop(StopState.StopCause.SHUTDOWN);
+        ended.join().closeOnStop(() -> closed.set(true));
+
+        assertThat(closed).isFalse();
+    }
+
+    @Test
+    void aMethodThatDetectsTheLostMastershipBeforeTheInterruptClosesItsResources() {
+        heldEpoch.set(4);
+        executor.masterAdmission().open(4);
+        CompletableFuture<String> closed = new CompletableFuture<>();
+
+        assertInterrupted(local(attempt("master", LONG, 4), () -> {
+            TaskContext.current().closeOnStop(() -> closed.complete("closed"));
+            heldEpoch.set(0);
+            TaskContext.current().checkMaster();
+            return 4L;
+        }));
+
+        assertThat(closed).succeedsWithin(LONG);
+    }
+
+    @Test
+    void aSuccessThatHasCommittedSurvivesTheClosingOfItsResources() {
+        Outcome.Succeeded committed = new Outcome.Succeeded("committed");
+        TransactionHook transactions = mock(TransactionHook.class);
+        when(transactions.committedSuccess()).thenReturn(committed);
+        Journal journal = mock(Journal.class);
+        when(journal.transactions()).thenReturn(transactions);
+        CompletableFuture<String> closed = new CompletableFuture<>();
+
+        CompletableFuture<Outcome> outcome = executor.submit(
+                attempt("context"),
+                BodyInvoker.running(() -> {
+                    TaskContext.current().closeOnStop(() -> closed.complete("closed"));
+                    executor.attempts().cancel("t1", 1, "test");
+                    throw new IOException(closed.join());
+                }),
+                journal);
+
+        assertThat(outcome).succeedsWithin(LONG).isEqualTo(committed);
+    }
+
     @Test
     void aFutureThatCannotBeCancelledDelaysNoOtherTimeout() {
         AtomicBoolean tried = new AtomicBoolean();

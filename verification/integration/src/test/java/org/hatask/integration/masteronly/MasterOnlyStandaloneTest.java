@@ -170,6 +170,30 @@ class MasterOnlyStandaloneTest {
         }
     }
 
+    @MasterOnly
+    static class Reader {
+
+        static final CompletableFuture<String> READING = new CompletableFuture<>();
+        static final CompletableFuture<String> CLOSED = new CompletableFuture<>();
+
+        @Scheduled(initialDelay = 1)
+        public void read() {
+            TaskContext.current().closeOnStop(() -> CLOSED.complete("closed"));
+            READING.complete("reading");
+            CLOSED.join(); // Ignores the interrupt, like a read from a socket.
+        }
+    }
+
+    @Test
+    void theStopOfABeanClosesItsRegisteredResources() {
+        node.withBean(Reader.class).withPropertyValues(SHORT_TIMEOUT).run(context -> {
+            Reader.READING.get();
+            assertThat(Reader.CLOSED).isNotDone();
+        });
+
+        assertThat(Reader.CLOSED).succeedsWithin(Duration.ofMinutes(1));
+    }
+
     @Test
     void theBeanRunsAfterTheStartupAndPassesTheFenceInWrappedWork() {
         node.withBean(Feed.class).run(context -> {
