@@ -41,6 +41,13 @@ final class DeclaredTypeScanner {
 
     /** Returns the classes outside the JDK that these types declare, including those that occur only as type arguments. */
     static Set<Class<?>> classes(Shapes shapes, Collection<Type> types) {
+        Set<Class<?>> classes = allClasses(shapes, types);
+        classes.removeIf(JdkClasses::isJdkClass);
+        return classes;
+    }
+
+    /** Returns the {@link #classes}, and also those of the JDK. */
+    static Set<Class<?>> allClasses(Shapes shapes, Collection<Type> types) {
         DeclaredTypeScanner scanner = new DeclaredTypeScanner(shapes);
         types.forEach(type -> scanner.scan(shapes.position(type), null));
         // A type argument that no field uses has not been visited yet. Repeat until no new position appears.
@@ -59,7 +66,7 @@ final class DeclaredTypeScanner {
             return;
         }
         Class<?> type = position.declared().raw();
-        if (!JdkClasses.isJdkClass(type) && !type.isArray()) {
+        if (!type.isArray()) {
             classes.add(type);
         }
         try {

@@ -103,9 +103,9 @@ public final class StateFormat {
         return problem == null ? null : problem.getMessage();
     }
 
-    /** Returns the classes outside the JDK that a type declares at any depth, in fields, elements and type arguments. */
+    /** Returns the classes that a type declares at any depth, in fields, elements and type arguments. */
     public Set<Class<?>> declaredClasses(Type type) {
-        return DeclaredTypeScanner.classes(shapes, List.of(type));
+        return DeclaredTypeScanner.allClasses(shapes, List.of(type));
     }
 
     /** Returns whether the value is a constant or a scalar that is certainly serializable, and so needs no copy. */

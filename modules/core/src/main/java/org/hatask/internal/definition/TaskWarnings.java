@@ -1,7 +1,9 @@
 package org.hatask.internal.definition;
 
+import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Method;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,6 +39,7 @@ public final class TaskWarnings {
     /** Logs the warnings for the tasks of one bean. */
     public void check(Class<?> beanClass, Collection<TaskDefinition> tasks) {
         tasks.stream().filter(TaskDefinition::isDurable).forEach(this::warnOfEntities);
+        tasks.forEach(this::warnOfFiles);
         tasks.forEach(task -> taskMethods.add(task.signature().method()));
         try {
             collectMasterTasks(ClassUtils.getUserClass(beanClass), tasks);
@@ -103,6 +106,30 @@ public final class TaskWarnings {
                         task,
                         task.signature().method().getParameters()[i].getName());
             }
+        }
+    }
+
+    private void warnOfFiles(TaskDefinition task) {
+        Signature signature = task.signature();
+        for (int i = 0; i < signature.parameterTypes().size(); i++) {
+            String name = signature.method().getParameters()[i].getName();
+            warnOfFile(
+                    task, "parameter '" + name + "'", signature.parameterTypes().get(i));
+        }
+        warnOfFile(task, "result", signature.resultType());
+    }
+
+    private void warnOfFile(TaskDefinition task, String place, java.lang.reflect.Type type) {
+        if (type != void.class
+                && type != Void.class
+                && format.declaredClasses(type).stream()
+                        .anyMatch(declared ->
+                                Path.class.isAssignableFrom(declared) || File.class.isAssignableFrom(declared))) {
+            log.warn(
+                    "Task {} has a Path or File in its {}. Only the name is copied, so the file is missing on a node with"
+                            + " another disk. Put the file into storage that all nodes share, and pass its name there as a String.",
+                    task,
+                    place);
         }
     }
 

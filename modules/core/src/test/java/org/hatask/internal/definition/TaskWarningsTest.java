@@ -2,8 +2,13 @@ package org.hatask.internal.definition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.math.BigDecimal;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -87,6 +92,38 @@ class TaskWarningsTest {
         assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))
                 .containsExactlyInAnyOrder(
                         "plain", "withComputedArgument", "inLambda", "byReference", "inSuperclass", "inInterface");
+    }
+
+    record Upload(String title, Optional<File> content) {}
+
+    static class Converter {
+
+        @HaTask
+        public CompletableFuture<List<Path>> convert(
+                Path path,
+                String name,
+                Upload upload,
+                File[] files,
+                Map<String, Path> byName,
+                byte[] bytes,
+                Object any) {
+            return new CompletableFuture<>();
+        }
+
+        @HaTask
+        public void delete(String name) {}
+    }
+
+    @Test
+    void aPathOrFileIsReportedAtAnyDepthOfAParameterOrTheResult(CapturedOutput output) {
+        new TaskWarnings()
+                .check(
+                        Converter.class,
+                        List.of(Tasks.of(Converter.class, "convert"), Tasks.of(Converter.class, "delete")));
+
+        Pattern warning = Pattern.compile("has a Path or File in its (?:parameter ')?(\\w+).*all nodes share");
+        assertThat(warning.matcher(output.toString()).results().map(match -> match.group(1)))
+                .containsExactly("path", "upload", "files", "byName", "result");
     }
 
     @ParameterizedTest
