@@ -25,6 +25,7 @@ final class TaskStoreConnection implements BeanPostProcessor {
     /** The methods that do not access the stored data. */
     private static final Set<String> LOCAL_METHODS = Set.of(
             "fits",
+            "describeSizeLimit",
             "requireStorable",
             "joinsTransaction",
             "close",

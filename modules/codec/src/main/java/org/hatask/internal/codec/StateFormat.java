@@ -483,8 +483,11 @@ public final class StateFormat {
 
         private ValueCodecException translate(Throwable e) {
             if (e instanceof StateWriter.OutputTooLongException) {
+                // Base64 takes four characters for three bytes, and the names around the array need some room.
                 return new ValueCodecException("the serialized data is longer than the limit of " + maxLength
-                        + " bytes; pass less data, or raise ha.link.max-message-size on all nodes");
+                        + " bytes, which is enough for a byte[] of " + Math.max(0, maxLength - 256) / 4 * 3
+                        + " bytes; pass less data, or raise ha.link.max-message-size on all nodes"
+                        + (isForStore ? ". A stored value must also fit into ha.task-store.max-payload" : ""));
             }
             if (e instanceof ValueCodecException known) {
                 return known;

@@ -117,6 +117,17 @@ class TaskCodecTest {
     }
 
     @Test
+    void theMessageSaysHowManyBytesFit() {
+        TaskCodec withDefaultLimit = new TaskCodec(16 * 1024 * 1024, List.of(), value -> false, List.of());
+
+        assertThatExceptionOfType(TaskArgumentException.class)
+                .isThrownBy(() -> withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[12_571_000])}))
+                .withMessageContaining("enough for a byte[] of 12570432 bytes");
+        byte[] written = withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[12_570_432])});
+        assertThat(withDefaultLimit.readArguments(note, written)).hasSize(1);
+    }
+
+    @Test
     void aNonSerializableResultIsLostWithAReason() {
         byte[] lost = codec.writeResult(note, new Note(new ByteArrayInputStream(new byte[0])));
         byte[] tooLarge = codec.writeResult(note, new Note("x".repeat(1024 * 1024)));

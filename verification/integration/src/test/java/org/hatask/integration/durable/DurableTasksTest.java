@@ -541,7 +541,7 @@ class DurableTasksTest {
                     assertThat(error.node()).matches("n\\d");
                     assertThat(error.outcome()).isEqualTo(TaskOutcome.RAN);
                 })
-                .hasMessageContaining("too large");
+                .hasMessageContainingAll("too large", "enough for a byte[] of 7308 bytes");
     }
 
     @Test
@@ -565,7 +565,7 @@ class DurableTasksTest {
                 .hasMessageContaining("HaTasks.prepare");
         assertThatThrownBy(() -> desk("n1").note("x".repeat(20_000)))
                 .isInstanceOf(TaskStoreException.class)
-                .hasMessageContaining("too large");
+                .hasMessageContainingAll("too large", "enough for a byte[] of 7308 bytes");
         assertThatThrownBy(() -> tasks("n1").result("nobody", Void.class).get(20, TimeUnit.SECONDS))
                 .cause()
                 .isInstanceOf(HaException.class)

@@ -38,6 +38,9 @@ public interface JournalStore {
     /** Returns whether the store accepts a checkpoint of this size. */
     boolean fits(String checkpoint);
 
+    /** Describes the limit of {@link #fits}, as a phrase that follows a number of characters. Must not block. */
+    String describeSizeLimit();
+
     /**
      * Writes the entries whose claim still exists, and returns them. Skips the checkpoint of a task whose row is locked. Never joins a
      * transaction of the application. Ignores all but the last entry of a task and kind.

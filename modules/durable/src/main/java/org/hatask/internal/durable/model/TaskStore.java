@@ -46,6 +46,9 @@ public interface TaskStore extends AutoCloseable {
     /** Returns whether the record is within the store's size limit for one task. Must not block. */
     boolean fits(TaskRecord record);
 
+    /** Describes the limit of {@link #fits}, as a phrase that follows a number of characters. Must not block. */
+    String describeSizeLimit();
+
     /** Throws if {@link #submit} would reject a value of the task. Does not access the database. */
     void requireStorable(TaskRecord task);
 

@@ -229,7 +229,8 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
         if (!store.fits(text)) {
             throw new TaskStoreException(
                     "The checkpoint of task " + claimed + " is too large for the task store: " + text.length()
-                            + " characters of JSON, including its steps. Store the data elsewhere and save a reference.",
+                            + " characters of JSON including its steps, " + store.describeSizeLimit()
+                            + ". Store the data elsewhere and save a reference.",
                     null);
         }
     }

@@ -229,7 +229,8 @@ final class OutcomeRules {
             }
             String problem = "Task " + record
                     + " succeeded and is not executed again, but its result is too large for the task store: "
-                    + json.length() + " characters of JSON. Store the data elsewhere and return a reference.";
+                    + json.length() + " characters of JSON, " + store.describeSizeLimit()
+                    + ". Store the data elsewhere and return a reference.";
             return Transitions.markSucceeded(record, clock.instant(), text(codec.writeLostResult(problem)));
         };
     }

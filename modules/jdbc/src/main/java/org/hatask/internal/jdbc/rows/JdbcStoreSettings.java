@@ -36,6 +36,12 @@ public record JdbcStoreSettings(
         }
     }
 
+    /** Describes {@link #maxPayload} for a message. Base64 takes four characters for three bytes, and the names need some room. */
+    public String describeSizeLimit() {
+        return "at most " + maxPayload + " (ha.task-store.max-payload), which is enough for a byte[] of "
+                + (maxPayload - 256) / 4 * 3 + " bytes";
+    }
+
     public Schema schema() {
         return new Schema(prefix, createTables);
     }

@@ -290,6 +290,11 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
     // Submitting and finding
 
     @Override
+    public String describeSizeLimit() {
+        return connections.settings().describeSizeLimit();
+    }
+
+    @Override
     public boolean fits(TaskRecord task) {
         int maxPayload = connections.settings().maxPayload();
         return task.arguments().length() <= maxPayload
@@ -341,9 +346,8 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         if (!fits(task)) {
             throw new TaskStoreException(
                     "The arguments of task " + task.task() + " are too large: "
-                            + task.arguments().length() + " characters of JSON, at most "
-                            + connections.settings().maxPayload()
-                            + " (ha.task-store.max-payload). The task is not submitted. Store large data elsewhere and submit a reference.",
+                            + task.arguments().length() + " characters of JSON, " + describeSizeLimit()
+                            + ". The task is not submitted. Store large data elsewhere and submit a reference.",
                     null);
         }
         if (task.idempotencyKey() != null && task.idempotencyKey().indexOf('\0') >= 0) {

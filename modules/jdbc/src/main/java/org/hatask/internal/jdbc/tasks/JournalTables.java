@@ -69,6 +69,11 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     private static final List<String> TABLES = List.of("{checkpoints}", "{progress}");
 
     @Override
+    public String describeSizeLimit() {
+        return connections.settings().describeSizeLimit();
+    }
+
+    @Override
     public boolean fits(String checkpoint) {
         return checkpoint.length() <= connections.settings().maxPayload();
     }
