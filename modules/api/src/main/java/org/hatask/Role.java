@@ -17,7 +17,8 @@ public enum Role {
      * fail, the call throws {@link AllNodesException}. This value is for direct {@code void} tasks only.
      *
      * <p>The call goes to the members that the calling node sees at the start of the call, including nodes that are drained, are sick, are
-     * backups or accept no other tasks. Members that lack a required label or the task itself are not called. A member that has stopped
+     * backups or accept no other tasks. Members that lack a required label or the task itself are not called. A node that accepts no
+     * tasks, and has neither a web server nor a link port, receives only its own calls. A member that has stopped
      * accepting calls during its shutdown counts as neither failed nor succeeded. On a cold standby, a bean that does not exist is skipped
      * and counts as succeeded.
      *

@@ -104,6 +104,11 @@ public record Node(
         return canDial(target) || isSameProcessAs(target);
     }
 
+    /** Returns whether this node accepts no tasks, and has neither a web server nor a link port, like a one-off command. */
+    public boolean runsAsCommand() {
+        return !acceptsTasks && !acceptsLinks() && uri.getPort() < 0;
+    }
+
     /** Returns whether tasks may be sent to this node. */
     public boolean canReceiveTasks() {
         return acceptsTasks && state == NodeState.UP;

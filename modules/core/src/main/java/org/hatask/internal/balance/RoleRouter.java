@@ -66,7 +66,8 @@ public final class RoleRouter {
 
     /**
      * Returns the nodes that a call of an {@code ALL} task addresses. They include this node even if it is no longer a
-     * member. The list is empty while a starting node has not read the members.
+     * member. The list is empty while a starting node has not read the members. A {@linkplain Node#runsAsCommand command}
+     * serves no requests, so it receives only its own calls.
      */
     public static List<Node> recipients(ClusterView view, TaskDefinition task) {
         boolean addsSelf =
@@ -74,6 +75,7 @@ public final class RoleRouter {
         return filter(
                 addsSelf ? view.membersAndSelf().toList() : view.members(),
                 node -> node.mayHaveTask(task.name())
+                        && (!node.runsAsCommand() || node.isSameProcessAs(view.self()))
                         && task.labelsMissingOn(node).isEmpty());
     }
 

@@ -117,7 +117,8 @@ public final class LinkPort {
             throw new ConfigurationException(
                     "Cannot listen for links on " + ports + " of " + describe(address) + ": " + e.getMessage() + ".",
                     "Stop the process that uses the port, or set ha.link.port to a free port. If the address does not"
-                            + " belong to this machine, correct ha.link.address.",
+                            + " belong to this machine, correct ha.link.address. A one-off command beside a running"
+                            + " node needs no port, so pass --ha.link.port= without a value.",
                     e);
         }
     }

@@ -58,7 +58,7 @@ public final class WorkerKeepAlive
                     "Node {} has no web server and is treated as a command-line application, so HA Task does not keep"
                             + " the process alive. Until the process exits, it executes tasks of the cluster and may"
                             + " become master. For a worker, set {}=true. For a command that only submits or calls"
-                            + " tasks, set ha.node.accepts-tasks=false",
+                            + " tasks, pass --ha.node.accepts-tasks=false --ha.link.port= --ha.node.id=",
                     self.id(),
                     PROPERTY);
             return;
