@@ -6,6 +6,7 @@ import org.hatask.internal.actuator.endpoint.HaReporter;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.metrics.DemandMeters;
 import org.hatask.internal.metrics.DurableMeters;
 import org.hatask.internal.metrics.EngineMeters;
 import org.hatask.internal.metrics.TaskTimers;
@@ -68,5 +69,10 @@ public class HaMetricsAutoConfiguration {
                 manager,
                 SingletonSupplier.of(registry::getObject),
                 properties.taskStore().metricsRefresh());
+    }
+
+    @Bean
+    DemandMeters haDemandMeters(Engine engine, DurableMeters durable) {
+        return new DemandMeters(engine, durable);
     }
 }

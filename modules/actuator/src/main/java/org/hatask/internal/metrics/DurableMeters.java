@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -20,7 +21,6 @@ import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.flow.LimitStatus;
 import org.hatask.internal.durable.model.TaskCounts;
-import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.durable.watch.TaskFailures;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
@@ -37,6 +37,7 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
     private record Figures(
             TaskCounts counts,
             Map<String, Long> due,
+            Set<String> paused,
             @Nullable Duration oldestDueWithoutLimit,
             List<LimitStatus> limits,
             List<Instant> batchStarts) {}
@@ -80,6 +81,7 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
         return new Figures(
                 counts,
                 due,
+                due.isEmpty() ? Set.of() : reads.paused(),
                 counts.oldestDue(task -> !limits.isLimited(task)),
                 limits.status(counts, due),
                 batchStarts);
@@ -119,8 +121,8 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
             meters.withTag("task", task)
                     .gauge(
                             "ha.durable.backlog",
-                            "Due durable tasks that wait for a node; the same on every node",
-                            source -> source.value(figures -> source.backlog(figures, task)));
+                            "Due durable tasks that neither a pause nor a cluster-wide concurrency holds back",
+                            source -> source.value(figures -> backlog(figures, task)));
         }
         for (TaskLimit limit : manager.limits().own()) {
             new LimitMeters(limit).register(meters.withTag("limit", limit.name()));
@@ -156,10 +158,19 @@ public final class DurableMeters implements EngineLifecycle, AutoCloseable {
                 .register(meters.registry());
     }
 
-    /** Paused tasks and tasks that wait for a limit do not count, because more nodes would not run them. */
-    private long backlog(Figures figures, String task) {
-        DurableStatus status = reads.status();
-        return status != null && status.paused().containsKey(task)
+    /** Returns whether the cached figures show a backlog of this name. */
+    boolean hasBacklog(String task) {
+        return manager.isRunning() && value(figures -> backlog(figures, task)) > 0;
+    }
+
+    /** See {@link TaskReads#load}. */
+    double load(String task, boolean hasBacklog) {
+        return manager.isRunning() ? reads.load(task, hasBacklog) : 0;
+    }
+
+    /** Paused tasks and tasks beyond a concurrency do not count, because more nodes would not run them. */
+    private static long backlog(Figures figures, String task) {
+        return !figures.due().containsKey(task) || figures.paused().contains(task)
                 ? 0
                 : figures.limits().stream()
                         .filter(limit -> limit.effective().tasks().contains(task))

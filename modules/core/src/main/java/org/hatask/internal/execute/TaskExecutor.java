@@ -518,6 +518,11 @@ public final class TaskExecutor implements AutoCloseable {
         return threads.waitingInSharedPools();
     }
 
+    /** Returns the running and queued attempts of the task, divided by the threads that the task can get. */
+    public double load(String taskName) {
+        return threads.load(taskName);
+    }
+
     /** Returns the tasks without a free slot, with the time since an attempt has last got one. */
     public Map<String, Duration> fullTasks() {
         return threads.fullTasks();

@@ -154,6 +154,11 @@ public final class TaskReads {
         return manager.mode().runtime().watch.standstills().waitingForSlots();
     }
 
+    /** Returns which part of this node's slots for the name is taken, from 0 to 1, without reading the store. */
+    public double load(String task, boolean hasBacklog) {
+        return manager.mode().runtime().claimLoop.load(task, hasBacklog);
+    }
+
     /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
     public @Nullable DurableStatus status() {
         return manager.mode().status();

@@ -116,6 +116,15 @@ public final class FairPool {
         }
     }
 
+    /** Returns the running and waiting jobs of the task, divided by the slots that the task can get. */
+    double load(String task) {
+        synchronized (queuesByTask) {
+            Deque<Runnable> queue = queuesByTask.get(task);
+            double jobs = slots.used(task) + (queue == null ? 0 : queue.size());
+            return jobs / Math.max(1, slots.used(task) + slots.available(task));
+        }
+    }
+
     /** Removes the job from the queue. Returns false if the job is no longer there. */
     public boolean remove(String task, Runnable body) {
         synchronized (queuesByTask) {

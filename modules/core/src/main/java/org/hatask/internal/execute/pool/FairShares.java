@@ -70,6 +70,11 @@ public final class FairShares {
         return capacity - totalUsed;
     }
 
+    /** Returns the part of the capacity that all tasks together use. */
+    public synchronized double load() {
+        return (double) totalUsed / capacity;
+    }
+
     public void release(String task) {
         release(task, 1);
     }

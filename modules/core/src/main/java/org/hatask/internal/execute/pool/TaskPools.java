@@ -43,7 +43,12 @@ public final class TaskPools {
 
     /** @param owner the only task of the pool; null for a shared pool */
     private record PoolKey(
-            PoolKind source, int depth, @Nullable TaskDefinition owner) {}
+            PoolKind source, int depth, @Nullable TaskDefinition owner) {
+
+        boolean mayRun(String task) {
+            return owner == null || owner.name().equals(task);
+        }
+    }
 
     private final ExecutorSettings settings;
     private final LongSupplier nanoTime;
@@ -142,6 +147,14 @@ public final class TaskPools {
         pools.values()
                 .forEach(pool -> pool.fullTasks().forEach((task, time) -> full.merge(task, time, Durations::max)));
         return full;
+    }
+
+    /** Returns the highest {@linkplain FairPool#load load} of the task in any pool. */
+    public double load(String task) {
+        return pools.entrySet().stream()
+                .filter(pool -> pool.getKey().mayRun(task))
+                .mapToDouble(pool -> pool.getValue().load(task))
+                .reduce(0, Math::max);
     }
 
     /** Returns how many jobs wait in the pools that tasks share. */

@@ -160,6 +160,11 @@ public final class ClaimLoop implements AttemptRunner.Listener {
         return runner;
     }
 
+    /** See {@link ClaimedTasks#load}. */
+    public double load(String task, boolean hasBacklog) {
+        return claimedTasks.load(task, hasBacklog);
+    }
+
     public WorkerStatus status() {
         Set<String> namesWithFreeSlot = registry.all().stream()
                 .map(TaskDefinition::name)

@@ -25,12 +25,12 @@ public record LimitStatus(
         @Nullable Duration oldestDue) {
 
     /**
-     * Returns how many more tasks this limit certainly allows now. The counts do not show whether a rate or a key allows a start, so
-     * the result is 0 for such a limit.
+     * Returns how many more tasks this limit allows at most. The counts do not show whether a rate or a key allows a start, so only a
+     * concurrency for all keys together lowers the result.
      */
     public long room() {
-        return effective.rate() != null || effective.perKey() || effective.ordered()
-                ? 0
-                : effective.concurrency() == 0 ? Long.MAX_VALUE : Math.max(0, effective.concurrency() - running);
+        return effective.perKey() || effective.concurrency() == 0
+                ? Long.MAX_VALUE
+                : Math.max(0, effective.concurrency() - running);
     }
 }

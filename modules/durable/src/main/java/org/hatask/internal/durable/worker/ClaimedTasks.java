@@ -250,6 +250,21 @@ public final class ClaimedTasks {
         return limit == null ? slots : Math.min(slots, limit.limit());
     }
 
+    /**
+     * Returns which part of the slots that this name can get is taken, from 0 to 1.
+     *
+     * @param hasBacklog whether tasks of this name wait. A name that neither runs nor waits has no load
+     */
+    public synchronized double load(String name, boolean hasBacklog) {
+        double used = slotsOf(name).used(name);
+        if (used == 0 && !hasBacklog) {
+            return 0;
+        }
+        int free = startableCount(name);
+        // Many names with one task each fill a node too.
+        return free <= 0 ? 1 : Math.max(used / (used + free), slotsOf(name).load());
+    }
+
     /** Returns the names of the tasks whose method has kept its slot after its attempt. */
     public synchronized Set<String> overdueNames() {
         return overdue.stream().map(claimed -> claimed.task().name()).collect(Collectors.toSet());

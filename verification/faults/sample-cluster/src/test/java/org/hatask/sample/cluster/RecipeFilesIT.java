@@ -76,7 +76,7 @@ class RecipeFilesIT {
             List<String> manifests = Recipes.manifests();
 
             assertThat(manifests)
-                    .hasSizeGreaterThan(3)
+                    .hasSizeGreaterThan(2)
                     .allSatisfy(manifest -> assertThat(create(manifest))
                             .startsWith("HTTP/1.1 201")
                             .doesNotContain("Warning:"));

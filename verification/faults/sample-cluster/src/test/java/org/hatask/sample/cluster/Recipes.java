@@ -32,11 +32,12 @@ final class Recipes {
                 .text();
     }
 
-    /** Returns the Kubernetes objects of all pages, as YAML. */
+    /** Returns the Kubernetes objects of all pages, as YAML. Leaves out those of KEDA, which a plain API server rejects. */
     static List<String> manifests() throws IOException {
         return Documentation.samples("yaml").stream()
                 .filter(sample -> sample.text().startsWith("apiVersion:"))
                 .flatMap(sample -> Stream.of(sample.text().split("(?m)^---\n")))
+                .filter(manifest -> !manifest.startsWith("apiVersion: keda.sh/"))
                 .toList();
     }
 
