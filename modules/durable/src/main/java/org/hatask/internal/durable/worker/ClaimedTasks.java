@@ -261,8 +261,12 @@ public final class ClaimedTasks {
             return 0;
         }
         int free = startableCount(name);
+        // The slots of short tasks are often free while the node writes outcomes, although it works as fast as it can.
+        double claimed = Math.max(used, hasBacklog ? count(tasks, name) : 0);
         // Many names with one task each fill a node too.
-        return free <= 0 ? 1 : Math.max(used / (used + free), slotsOf(name).load());
+        return claimed >= used + free
+                ? 1
+                : Math.max(claimed / (used + free), slotsOf(name).load());
     }
 
     /** Returns the names of the tasks whose method has kept its slot after its attempt. */
