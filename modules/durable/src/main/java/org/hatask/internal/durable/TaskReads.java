@@ -159,6 +159,13 @@ public final class TaskReads {
         return manager.mode().runtime().claimLoop.load(task, hasBacklog);
     }
 
+    /** Returns whether the task is due, but waits because it is suspected of crashing nodes. */
+    public boolean waitsAsSuspect(TaskRecord task) {
+        return task.nodeDeaths() > 0
+                && task.isDue(now())
+                && manager.mode().runtime().watch.standstills().waitsAsSuspect(task);
+    }
+
     /** Returns the cached status of durable tasks; null if the manager is not running and no schedule has a problem. */
     public @Nullable DurableStatus status() {
         return manager.mode().status();

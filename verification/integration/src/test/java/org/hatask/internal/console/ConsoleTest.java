@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.time.Period;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -61,6 +62,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.admin.BulkChange;
 import org.hatask.internal.durable.admin.TaskFilter;
+import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.support.console.Axe;
@@ -80,6 +82,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -884,6 +887,34 @@ class ConsoleTest {
             judge("full-slots");
             browser.goTo("#/tasks/task?id=" + ids.get(2));
             browser.awaitText("#details", "the slots are full");
+        } finally {
+            nodes.bean("printing", Printer.class).finish();
+            nodes.stop("printing");
+        }
+    }
+
+    @Test
+    void aListSaysThatATaskWaitsBecauseItIsSuspected() throws Exception {
+        ApplicationContext node = nodes.start(Printing.class, "printing", "ha.cluster=suspects");
+        try {
+            HaTasks durable = node.getBean(HaTasks.class);
+            List<String> ids = new ArrayList<>();
+            for (int i = 0; i < 2; i++) {
+                String id = durable.prepare("print", false)
+                        .startAfter(Duration.ofHours(1))
+                        .submit()
+                        .id();
+                node.getBean(TaskStore.class).change(id, task -> task.edit(draft -> draft.nodeDeaths = 2));
+                ids.add(id);
+            }
+            durable.runNow(ids.get(0));
+            await().until(() -> durable.find(ids.get(0)).orElseThrow().state() == TaskState.RUNNING);
+            durable.runNow(ids.get(1));
+            open("printing", "tasks");
+
+            browser.awaitText("[data-key='" + ids.get(1) + "']", "waits because it is suspected");
+            browser.goTo("#/tasks/task?id=" + ids.get(1));
+            browser.awaitText("#details", "suspected of crashing nodes");
         } finally {
             nodes.bean("printing", Printer.class).finish();
             nodes.stop("printing");

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param haltsKey whether the later tasks of that key wait until an operator retries or cancels this task
  * @param unreadable whether the task waits for a node that can read its values
  * @param waitsForSlot whether the task is due, and the slots for its name are full
+ * @param waitsAsSuspect whether the task is due, but was in a crash and must not join the suspected tasks that the nodes run
  * @param snoozeReason why the task waits, if its method has asked for the wait
  * @param errorGroup the id of the {@link ErrorGroup} of the error
  */
@@ -37,6 +38,7 @@ public record DurableTaskInfo(
         boolean haltsKey,
         boolean unreadable,
         boolean waitsForSlot,
+        boolean waitsAsSuspect,
         Instant dueAt,
         @Nullable Instant expiresAt,
         @Nullable Instant endedAt,
@@ -75,6 +77,7 @@ public record DurableTaskInfo(
                 reads.haltsKey(task),
                 task.isUnreadable(),
                 reads.waitingForSlots().contains(task.task()) && task.isDue(reads.now()),
+                reads.waitsAsSuspect(task),
                 task.view().dueAt(),
                 task.expiresAt(),
                 task.endedAt(),

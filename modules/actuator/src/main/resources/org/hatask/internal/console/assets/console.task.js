@@ -128,7 +128,8 @@ function details({ task, user, nodeDeaths, cancelRequested, hasCheckpoint, batch
     Submitted: `${moment(task.submittedAt, now)} by ${task.submittedBy}`,
     User: user,
     Due: task.unreadable ? 'when a node can read it' : !task.endedAt && moment(task.dueAt, now),
-    'Waits for': task.waitsForSlot && 'a slot: the slots are full',
+    'Waits for': task.waitsAsSuspect ? 'a node: this task is suspected of crashing nodes, and each node runs another suspected task'
+      : task.waitsForSlot && 'a slot: the slots are full',
     Snoozed: task.snoozeReason,
     Expires: task.expiresAt && moment(task.expiresAt, now),
     Finished: task.endedAt && moment(task.endedAt, now),
@@ -168,9 +169,10 @@ function isWaiting({ state, unreadable }) {
   return ['PENDING', 'RETRY_WAIT'].includes(state) && !unreadable;
 }
 
-function waitText({ state, dueAt, snoozeReason, waitsForSlot }, now) {
+function waitText({ state, dueAt, snoozeReason, waitsForSlot, waitsAsSuspect }, now) {
   const prefix = snoozeReason !== undefined ? 'snoozed until' : state === 'RETRY_WAIT' ? 'retry due' : 'due';
-  return `${prefix} ${moment(dueAt, now)}${waitsForSlot ? ', waits for a slot' : ''}`;
+  const reason = waitsAsSuspect ? ', waits because it is suspected of crashing nodes' : waitsForSlot ? ', waits for a slot' : '';
+  return `${prefix} ${moment(dueAt, now)}${reason}`;
 }
 
 /** Returns the call if the endpoint shows the arguments, and otherwise the name or the id. */

@@ -100,6 +100,15 @@ public final class StandstillDetector {
         return last == null ? Set.of() : last.waitingForSlots();
     }
 
+    /** Returns whether a due task waits because it is suspected of crashing nodes. Uses the facts of the last check. */
+    public boolean waitsAsSuspect(TaskRecord task) {
+        Observation last = observation;
+        return last != null
+                && registry.find(task.task())
+                        .filter(declared -> last.reasons().isKeptApart(task, nodesFor(declared)))
+                        .isPresent();
+    }
+
     /** Checks that all nodes use one database server, and then the names that have due tasks. */
     public void check(Backlog backlog, WorkerStatus worker) {
         List<String> nodesOnOtherServers = checkServers();

@@ -5,6 +5,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.TaskDefinition;
@@ -12,6 +14,7 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.worker.ClaimedTasks;
 import org.hatask.internal.durable.worker.WorkerStatus;
 
 /** Finds the reasons for which a due task may wait without being reported. Each instance serves one check of {@link StandstillDetector}. */
@@ -81,6 +84,15 @@ final class WaitReasons {
                 && nodes.stream().allMatch(node -> node.isSameProcessAs(self) || runsEnoughToFill(node, task.task()))
                 && (limits.isEmpty() || nodes.stream().anyMatch(self::isSameProcessAs))
                 && !isHeldByLimit(task, limits);
+    }
+
+    /** Returns whether each of the nodes runs a task that was in a crash, and that the given task must not join. */
+    boolean isKeptApart(TaskRecord task, List<Node> nodes) {
+        Set<String> barredNodes = running.stream()
+                .filter(other -> other.nodeDeaths() > 0 && task.nodeDeaths() > ClaimedTasks.maxNodeDeathsBeside(other))
+                .map(TaskRecord::lastNode)
+                .collect(Collectors.toSet());
+        return !nodes.isEmpty() && nodes.stream().map(Node::id).allMatch(barredNodes::contains);
     }
 
     /** Assumes that the other node has as many slots as this node. */

@@ -147,15 +147,20 @@ public final class ClaimedTasks {
 
     /** Includes the FINISHING tasks, because a crash counts against a task until its final change is written. */
     private int maxNodeDeathsWithout(@Nullable ClaimedTask ignored) {
-        int lastChance = TaskSupervisor.DEATHS_TO_PARK - 1;
         return tasks.stream()
                 .filter(claimed -> claimed != ignored)
                 .map(ClaimedTask::record)
                 // The awaited task may be a suspect too, which would then never start.
                 .filter(task -> task.nodeDeaths() > 0 && !awaitsResult.test(task.id()))
-                .mapToInt(task -> task.nodeDeaths() >= lastChance ? 0 : lastChance - 1)
+                .mapToInt(ClaimedTasks::maxNodeDeathsBeside)
                 .min()
                 .orElse(Integer.MAX_VALUE);
+    }
+
+    /** Returns the highest number of node deaths that a task may have to share a node with this task, which was in a crash. */
+    public static int maxNodeDeathsBeside(TaskRecord suspect) {
+        int lastChance = TaskSupervisor.DEATHS_TO_PARK - 1;
+        return suspect.nodeDeaths() >= lastChance ? 0 : lastChance - 1;
     }
 
     /** Assigns a slot to the waiting task of the highest rank for which one is free, oldest first. Returns that task, or null. */
