@@ -4,6 +4,7 @@ import io.github.resilience4j.core.IntervalFunction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.hatask.NodeLoss;
 import org.hatask.RemoteTaskException;
 import org.hatask.SnoozeException;
 import org.hatask.internal.definition.RetrySettings;
@@ -109,6 +110,18 @@ public final class RetryPolicy {
         if (isRejection(failed) || failed.isCausedBy(SnoozeException.class)) {
             return false;
         }
+        return listsAllow(failed, settings.retryFor().isEmpty());
+    }
+
+    /** Returns whether this failure of a durable task or a scheduled run is an interruption, if it happens during a shutdown. */
+    public boolean rerunsInShutdown(Outcome.Failed failed) {
+        return settings.onNodeLoss() == NodeLoss.RERUN
+                && failed.rejectionTypes().isEmpty()
+                && !failed.isCausedBy(OutOfMemoryError.class)
+                && listsAllow(failed, true);
+    }
+
+    private boolean listsAllow(Outcome.Failed failed, boolean ifUnlisted) {
         for (Throwable error : failed.causes().toList()) {
             if (matches(settings.noRetryFor(), failed, error)) {
                 return false;
@@ -117,7 +130,7 @@ public final class RetryPolicy {
                 return true;
             }
         }
-        return settings.retryFor().isEmpty();
+        return ifUnlisted;
     }
 
     /** Returns whether authorization or validation has rejected the call, unless {@code retryFor} names that exception. */

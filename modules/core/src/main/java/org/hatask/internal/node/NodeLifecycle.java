@@ -245,6 +245,7 @@ public final class NodeLifecycle
                 "Node {} is draining; {} tasks are still in flight",
                 id,
                 engine.executor().inFlight());
+        durable.get().stop(); // Stopping the context publishes no ContextClosedEvent.
         leave();
         log.info("Node {} has left cluster '{}'", id, parts.name());
     }

@@ -42,6 +42,20 @@ class RetryPolicyTest {
     private static final Outcome.Failed READ_ONLY = Outcome.Failed.of(new SQLException("", "HY000", 1290));
 
     @Test
+    void aShutdownRepeatsAnUnlistedExceptionButNoExcludedOneAndNoRejection() {
+        Outcome.Failed rejection = new Outcome.Failed(
+                new IllegalStateException(), List.of("jakarta.validation.ConstraintViolationException"));
+        Outcome.Failed excluded = Outcome.Failed.of(new IllegalStateException(new FileNotFoundException()));
+
+        assertThat(CHOOSY.rerunsInShutdown(Outcome.Failed.of(new IllegalStateException())))
+                .isTrue();
+        assertThat(CHOOSY.rerunsInShutdown(excluded)).isFalse();
+        assertThat(CHOOSY.rerunsInShutdown(rejection)).isFalse();
+        assertThat(CHOOSY.rerunsInShutdown(Outcome.Failed.of(new OutOfMemoryError())))
+                .isFalse();
+    }
+
+    @Test
     void storedTasksPauseLongerThanCalls() {
         assertThat(RetryPolicy.forCalls(DEFAULTS).pauseAfter(1)).hasMillis(100);
         assertThat(RetryPolicy.forCalls(DEFAULTS).pauseAfter(20)).hasSeconds(5);

@@ -37,6 +37,11 @@ final class SchedulesOnlyMode extends DurableMode {
     }
 
     @Override
+    void stop() {
+        scheduler.recordShutdown();
+    }
+
+    @Override
     void finish() {
         scheduler.close();
     }

@@ -38,6 +38,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
     failures         INTEGER DEFAULT 0 NOT NULL,     -- how many of the later attempts have failed
     node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    lost_advancing   VARCHAR,                        -- the numbers of the attempts whose loss started that count again, as JSON
     progress         CLOB,                           -- the last progress text of an attempt that has ended
     result           CLOB,
     failure          CLOB,                           -- JSON, the latest error
@@ -103,6 +104,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER DEFAULT 0 NOT NULL,
     node_deaths      INTEGER NOT NULL,
+    lost_advancing   VARCHAR,
     progress         CLOB,
     result           CLOB,
     failure          CLOB,
@@ -131,6 +133,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     content          CLOB NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
+    advanced_by      BIGINT NOT NULL DEFAULT 0, -- the claim_no of the last write; 0 if that attempt had started with the same content
     encryption_key   VARCHAR
 );
 

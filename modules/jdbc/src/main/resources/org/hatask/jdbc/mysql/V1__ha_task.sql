@@ -39,6 +39,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
     failures         INTEGER NOT NULL DEFAULT 0,     -- how many of the later attempts have failed
     node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    lost_advancing   TEXT,                           -- the numbers of the attempts whose loss started that count again, as JSON
     progress         TEXT,                           -- the last progress text of an attempt that has ended
     result           LONGTEXT,
     failure          LONGTEXT,                       -- JSON, the latest error
@@ -106,6 +107,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER NOT NULL DEFAULT 0,
     node_deaths      INTEGER NOT NULL,
+    lost_advancing   TEXT,
     progress         TEXT,
     result           LONGTEXT,
     failure          LONGTEXT,
@@ -134,6 +136,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     content          LONGTEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
+    advanced_by      BIGINT NOT NULL DEFAULT 0, -- the claim_no of the last write; 0 if that attempt had started with the same content
     encryption_key   VARCHAR(16) CHARACTER SET ascii COLLATE ascii_bin
 ) ENGINE = InnoDB DEFAULT CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 

@@ -41,6 +41,7 @@ CREATE TABLE IF NOT EXISTS ha_task (
     attempts_before  INTEGER NOT NULL,               -- how many attempts no longer count, after a manual retry or a replacement
     failures         INTEGER NOT NULL DEFAULT 0,     -- how many of the later attempts have failed
     node_deaths      INTEGER NOT NULL,               -- how many of the later attempts have lost their node
+    lost_advancing   TEXT,                           -- the numbers of the attempts whose loss started that count again, as JSON
     progress         TEXT,                           -- the last progress text of an attempt that has ended
     result           TEXT,
     failure          TEXT,                           -- JSON, the latest error
@@ -112,6 +113,7 @@ CREATE TABLE IF NOT EXISTS ha_task_history (
     attempts_before  INTEGER NOT NULL,
     failures         INTEGER NOT NULL DEFAULT 0,
     node_deaths      INTEGER NOT NULL,
+    lost_advancing   TEXT,
     progress         TEXT,
     result           TEXT,
     failure          TEXT,
@@ -143,6 +145,7 @@ CREATE TABLE IF NOT EXISTS ha_task_checkpoint (
     content          TEXT NOT NULL,
     children         INTEGER NOT NULL, -- how many children the task had submitted before the checkpoint
     checkpoint_no    BIGINT NOT NULL DEFAULT 1, -- rises with each checkpoint in a transaction, so that the attempt detects a lost one
+    advanced_by      BIGINT NOT NULL DEFAULT 0, -- the claim_no of the last write; 0 if that attempt had started with the same content
     encryption_key   TEXT
 );
 

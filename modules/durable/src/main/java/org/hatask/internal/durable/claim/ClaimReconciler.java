@@ -218,7 +218,9 @@ final class ClaimReconciler {
         for (TaskRecord record : store.summaries(List.of(claimed.record().id()))) {
             UnaryOperator<TaskRecord> excuse =
                     stored -> Transitions.excuseAttempt(stored, claimed.record().attempt());
-            if (excuse.apply(record).nodeDeaths() < record.nodeDeaths()) {
+            TaskRecord excused = excuse.apply(record);
+            if (excused.nodeDeaths() < record.nodeDeaths()
+                    || !excused.lostAdvancing().equals(record.lostAdvancing())) {
                 if (record.state() == TaskState.PARKED) {
                     return writer.restart().apply(record.id(), excuse).isPresent();
                 }

@@ -27,11 +27,12 @@ public interface JournalStore {
      * @param children how many children the task had submitted before a checkpoint
      * @param unchangedMillis for a checkpoint that is written again, how long ago the attempt first wrote it; otherwise 0. The store
      *     cannot compare encrypted texts
+     * @param advancedBy the number of the claim if the checkpoint differs from the one with which the attempt has started; otherwise 0
      */
-    record Entry(TaskRecord task, Kind kind, String text, int children, long unchangedMillis) {
+    record Entry(TaskRecord task, Kind kind, String text, int children, long unchangedMillis, long advancedBy) {
 
         public Entry(TaskRecord task, Kind kind, String text, int children) {
-            this(task, kind, text, children, 0);
+            this(task, kind, text, children, 0, 0);
         }
     }
 
@@ -56,6 +57,9 @@ public interface JournalStore {
 
     /** Returns the {@linkplain TaskTransaction#saveCheckpoint numbers} of the committed checkpoints of 1 to 512 tasks, by their ids. */
     Map<String, Long> checkpointNumbers(List<String> taskIds);
+
+    /** Returns {@link Entry#advancedBy} of the committed checkpoints of 1 to 512 tasks, by their ids. Needs no encryption key. */
+    Map<String, Long> advancingClaims(List<String> taskIds);
 
     boolean hasCheckpoint(String taskId);
 

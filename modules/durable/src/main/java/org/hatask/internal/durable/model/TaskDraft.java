@@ -26,6 +26,7 @@ public final class TaskDraft {
     public int attemptsBefore;
     public int failures;
     public int nodeDeaths;
+    public List<Integer> lostAdvancing = new ArrayList<>();
     public long claimNo;
     public @Nullable Lease lease;
     public boolean cancelRequested;
@@ -60,6 +61,7 @@ public final class TaskDraft {
         attemptsBefore = record.attemptsBefore();
         failures = record.failures();
         nodeDeaths = record.nodeDeaths();
+        lostAdvancing.addAll(record.lostAdvancing());
         claimNo = record.claimNo();
         lease = record.lease();
         cancelRequested = record.cancelRequested();
@@ -136,6 +138,7 @@ public final class TaskDraft {
                 attemptsBefore,
                 failures,
                 nodeDeaths,
+                lostAdvancing,
                 claimNo,
                 lease,
                 cancelRequested,

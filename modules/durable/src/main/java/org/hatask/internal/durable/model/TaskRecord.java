@@ -37,7 +37,9 @@ import org.springframework.util.Assert;
  * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
  * @param failures how many attempts have failed or timed out after those earlier attempts
  *     and after the last {@linkplain Transitions#endWithReset reset} by a step
- * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts
+ * @param nodeDeaths how many nodes have died during an attempt after those earlier attempts. The count starts again with
+ *     each attempt in {@code lostAdvancing}
+ * @param lostAdvancing the numbers of the lost attempts that {@linkplain Transitions#markLostAdvancing had advanced}, oldest first
  * @param claimNo the number of the last claim, or 0 before the first. Each claim raises the number
  * @param lease the worker that has claimed the task; null unless the task is RUNNING
  * @param cancelRequested whether the cancellation of the task was requested; a running attempt must then stop
@@ -75,6 +77,7 @@ public record TaskRecord(
         int attemptsBefore,
         int failures,
         int nodeDeaths,
+        List<Integer> lostAdvancing,
         long claimNo,
         @Nullable Lease lease,
         boolean cancelRequested,
@@ -106,6 +109,7 @@ public record TaskRecord(
      */
     public TaskRecord {
         attempts = List.copyOf(attempts);
+        lostAdvancing = List.copyOf(lostAdvancing);
         unreadableOn = state.isOpen() ? Set.copyOf(unreadableOn) : Set.of();
         submittedAt = StoredTimes.normalize(submittedAt);
         dueAt = StoredTimes.normalize(dueAt);

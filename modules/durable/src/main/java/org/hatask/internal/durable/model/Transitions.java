@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Transitions {
 
+    /** Ends a task that advances a little in each attempt, and then crashes its node. */
+    private static final int MAX_LOST_ADVANCING = 10;
+
     private Transitions() {}
 
     /**
@@ -143,7 +146,7 @@ public final class Transitions {
             draft.finishAttempt(now, TaskAttempt.End.LOST, reason);
             draft.nodeDeaths = task.nodeDeaths() + (countsAsDeath ? 1 : 0);
             if (countsAsDeath && draft.nodeDeaths >= deathsToPark && !task.cancelRequested()) {
-                String message = draft.nodeDeaths
+                String message = (task.lostAdvancing().isEmpty() ? "" : "At least ") + draft.nodeDeaths
                         + " nodes died while executing this task or its nested calls, the last one in attempt "
                         + task.attempt() + ". Make sure that the task cannot crash a node, and then retry the task.";
                 draft.failure = new TaskFailure(TaskFailure.Kind.PARKED, message, null);
@@ -152,6 +155,23 @@ public final class Transitions {
                 continueOrFail(task, draft, now, reason);
             }
         });
+    }
+
+    /**
+     * Records the loss of an attempt that had changed the checkpoint or stored a step, like {@link #markLost}. The node death counts as
+     * the task's first one. It still counts, so that the task stays apart from the tasks that one more death would park.
+     */
+    public static TaskRecord markLostAdvancing(TaskRecord task, Instant now, String reason, int deathsToPark) {
+        requireState(task, TaskState.RUNNING);
+        if (Objects.requireNonNull(task.lastAttempt()).excused()
+                || task.lostAdvancing().size() >= MAX_LOST_ADVANCING) {
+            return markLost(task, now, reason, deathsToPark);
+        }
+        TaskRecord forgiven = task.edit(draft -> {
+            draft.nodeDeaths = 0;
+            draft.lostAdvancing.add(task.attempt());
+        });
+        return markLost(forgiven, now, reason, deathsToPark);
     }
 
     private static void continueOrFail(TaskRecord task, TaskDraft draft, Instant now, String reason) {
@@ -183,8 +203,12 @@ public final class Transitions {
         }
         return task.edit(draft -> {
             draft.attempts.set(task.attempts().indexOf(attempt), attempt.asExcused());
-            draft.nodeDeaths = task.nodeDeaths() - (attempt.end() == null ? 0 : 1);
+            if (attempt.end() != null) {
+                draft.lostAdvancing.remove(Integer.valueOf(number));
+                draft.nodeDeaths = task.lostAdvancing().isEmpty() ? task.nodeDeaths() - 1 : recountDeaths(draft);
+            }
             if (task.state() == TaskState.PARKED
+                    && draft.nodeDeaths < task.nodeDeaths()
                     && task.failure() != null
                     && task.failure().kind() == TaskFailure.Kind.PARKED
                     && task.rerunsOnNodeLoss()) {
@@ -193,6 +217,14 @@ public final class Transitions {
                 draft.failedAt = null;
             }
         });
+    }
+
+    /** Counts the deaths in the attempts that are kept. An excused attempt may have started the count again, or may precede that start. */
+    private static int recountDeaths(TaskDraft draft) {
+        int first = draft.lostAdvancing.stream().reduce(draft.attemptsBefore + 1, Math::max);
+        return (int) draft.attempts.stream()
+                .filter(each -> each.number() >= first && each.end() == TaskAttempt.End.LOST && !each.excused())
+                .count();
     }
 
     /**
@@ -299,6 +331,7 @@ public final class Transitions {
             draft.attemptsBefore = task.attempt();
             draft.failures = 0;
             draft.nodeDeaths = 0;
+            draft.lostAdvancing.clear();
             draft.failure = null;
             draft.endedAt = null;
             draft.cancelRequested = false;

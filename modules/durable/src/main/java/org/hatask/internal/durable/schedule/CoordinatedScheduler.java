@@ -26,6 +26,7 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.RoleRule;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.transaction.RunWithoutStore;
@@ -36,6 +37,7 @@ import org.hatask.internal.durable.watch.TaskFailures;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.IndependentActions;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.FailureText;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
@@ -84,6 +86,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private Future<?> timer = CompletableFuture.completedFuture(null);
     private long lastContactNanos;
     private int turn;
+    private volatile boolean shutdownBegun;
     private volatile boolean stopping;
 
     private record OwnAttempt(Attempt attempt, CompletableFuture<Outcome> outcome) {}
@@ -239,7 +242,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     /** Applies the outcome if the attempt has ended. A shutdown counts neither as a failure of the run nor as a node death. */
     private CoordinatedSchedule checkAttempt(
             TaskDefinition task, OwnAttempt own, CoordinatedSchedule schedule, Instant now) {
-        boolean shuttingDown = self().state() == NodeState.DRAINING;
+        boolean shuttingDown = isShuttingDown();
         if (!own.outcome().isDone()) {
             // A task that has called System.exit would stop one node after the other.
             boolean excused =
@@ -247,10 +250,23 @@ public final class CoordinatedScheduler implements AutoCloseable {
             return excused ? schedule.withStoppingOwner() : schedule;
         }
         Outcome outcome = own.outcome().join();
-        if (shuttingDown && outcome instanceof Outcome.Failed failed && failed.mayBeCausedByShutdown()) {
-            return schedule.afterInterruption(task, 0, "The shutdown of the node caused " + failed.error(), now);
+        if (shuttingDown
+                && outcome instanceof Outcome.Failed failed
+                && (failed.mayBeCausedByShutdown()
+                        || RetryPolicy.forRuns(task.retry()).rerunsInShutdown(failed))) {
+            return schedule.afterInterruption(
+                    task, 0, "The shutdown of the node caused " + FailureText.of(failed.error()), now);
         }
         return schedule.afterAttempt(task, outcome, candidatesForRetry(task, schedule), now);
+    }
+
+    /** Records that the application has begun to shut down. Its executors can close before this node drains. */
+    public void recordShutdown() {
+        shutdownBegun = true;
+    }
+
+    private boolean isShuttingDown() {
+        return shutdownBegun || self().state() == NodeState.DRAINING;
     }
 
     /** Stops an attempt that this node no longer owns, and ends the attempt of a node that is gone. */
@@ -275,7 +291,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                         task.placement().role(),
                         partition(task))
                 && !stopping
-                && self().state() != NodeState.DRAINING
+                && !isShuttingDown()
                 && !attempts.containsKey(task)
                 && dependencies.executor().admits(task, partition(task));
     }

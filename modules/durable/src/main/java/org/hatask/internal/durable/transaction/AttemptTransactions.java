@@ -62,6 +62,9 @@ public final class AttemptTransactions implements TransactionHook {
 
     private long changedNanos;
 
+    /** The text of the checkpoint with which this attempt has started; null before the first write. Guarded by {@link #replacing}. */
+    private @Nullable String firstText;
+
     /** Supplies the committed checkpoint, and reads and parses it only once. */
     private volatile Supplier<Checkpoint> stored;
 
@@ -266,6 +269,15 @@ public final class AttemptTransactions implements TransactionHook {
         return TaskStoreOutage.outlast(stored, () -> false);
     }
 
+    /** Returns whether any attempt has stored a step, or the checkpoint cannot be read. Does not wait for the end of an outage. */
+    public boolean mayHaveStoredStep() {
+        try {
+            return !stored.get().steps().isEmpty();
+        } catch (RuntimeException e) {
+            return true;
+        }
+    }
+
     private Checkpoint readCheckpoint() {
         Checkpoint checkpoint =
                 store.checkpoint(claim.record()).map(Checkpoint::new).orElseGet(Checkpoint::new);
@@ -326,7 +338,11 @@ public final class AttemptTransactions implements TransactionHook {
     Checkpoint lockAndMerge(List<Change> changes) {
         replacing.lock();
         try {
-            return committedCheckpoint().with(changes, claim.record());
+            Checkpoint committed = committedCheckpoint();
+            if (firstText == null) {
+                firstText = committed.text();
+            }
+            return committed.with(changes, claim.record());
         } catch (RuntimeException | Error e) {
             replacing.unlock();
             throw e;
@@ -342,7 +358,9 @@ public final class AttemptTransactions implements TransactionHook {
             changedNanos = now;
         }
         long unchangedMillis = TimeUnit.NANOSECONDS.toMillis(now - changedNanos);
-        return new Entry(claim.record(), JournalStore.Kind.CHECKPOINT, text, checkpoint.children(), unchangedMillis);
+        long advancedBy = text.equals(firstText) ? 0 : claim.record().claimNo();
+        return new Entry(
+                claim.record(), JournalStore.Kind.CHECKPOINT, text, checkpoint.children(), unchangedMillis, advancedBy);
     }
 
     void unlockCheckpoint() {
@@ -351,6 +369,7 @@ public final class AttemptTransactions implements TransactionHook {
 
     void onStored(Checkpoint checkpoint, List<Change> changes) {
         stored = () -> checkpoint;
+        claim.setAdvanced(!lastText.equals(firstText));
         attemptOfLastReset.accumulateAndGet(checkpoint.attemptOfLastReset(), Math::max);
         if (changes.stream().anyMatch(Change::savesValue)) {
             commits.values().forEach(AttemptCommit::onOtherValue);

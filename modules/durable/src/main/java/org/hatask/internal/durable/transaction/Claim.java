@@ -15,4 +15,7 @@ public interface Claim {
     long checkpointNo();
 
     void onCheckpointCommitted(long number);
+
+    /** Records whether the stored checkpoint differs from the one with which the attempt has started. */
+    void setAdvanced(boolean advanced);
 }

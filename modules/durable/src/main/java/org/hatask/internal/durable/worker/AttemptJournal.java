@@ -129,13 +129,13 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
             claimed.markOrdinary(failed);
         }
         Outcome outcome = transactions.withRealCause(failed.orSnoozed());
+        Outcome judged = rules.afterShutdownRule(claimed, outcome, () -> false);
         TaskRecord withoutRetry = record().edit(draft -> draft.maxAttempts = 1);
         // The time decides only when the task would start again, so any time will do.
         TaskRecord ended =
-                endWithReset(withoutRetry, rules.at(withoutRetry.dueAt()).finalTransition(claimed, outcome, null));
-        if (!ended.isWaiting() && outcome instanceof Outcome.Failed realCause) {
-            claimed.markOrdinary(failed);
-            claimed.markOrdinary(realCause);
+                endWithReset(withoutRetry, rules.at(withoutRetry.dueAt()).finalTransition(claimed, judged, null));
+        if (outcome instanceof Outcome.Failed realCause) {
+            List.of(failed, realCause).forEach(ended.isWaiting() ? claimed::markFromStep : claimed::markOrdinary);
         }
         return ended.isWaiting();
     }

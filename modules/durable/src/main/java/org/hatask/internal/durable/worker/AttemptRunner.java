@@ -24,6 +24,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.submit.FailureSnapshot;
+import org.hatask.internal.durable.transaction.AttemptTransactions;
 import org.hatask.internal.durable.transaction.FailuresAfterCommit;
 import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
 import org.hatask.internal.durable.worker.OutcomeRules.StopReason;
@@ -244,12 +245,14 @@ public final class AttemptRunner {
                 finishCommitted(claimed, committed);
                 return;
             }
+            AttemptTransactions transactions = journal.transactions();
+            Outcome judged = rules.afterShutdownRule(
+                    claimed, transactions.withRealCause(result), transactions::mayHaveStoredStep);
             if (result instanceof Outcome.Failed failed) {
-                noteFailure(claimed, failed);
+                noteFailure(claimed, failed, judged);
             }
             Throwable thrown = result instanceof Outcome.Failed failed ? failed.error() : error;
-            UnaryOperator<TaskRecord> end =
-                    rules.finalTransition(claimed, journal.transactions().withRealCause(result), error);
+            UnaryOperator<TaskRecord> end = rules.finalTransition(claimed, judged, error);
             UnaryOperator<TaskRecord> transition = running -> journal.endWithReset(running, end);
             // A success stores no trace id, which keeps the usual record small.
             finish(
@@ -286,9 +289,10 @@ public final class AttemptRunner {
                 : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
     }
 
-    private void noteFailure(ClaimedTask claimed, Outcome.Failed failed) {
-        if (rules.isCausedByShutdown(claimed, failed)) {
+    private void noteFailure(ClaimedTask claimed, Outcome.Failed failed, @Nullable Outcome judged) {
+        if (judged instanceof Outcome.Unknown) {
             failedByShutdown.add(claimed.task().name());
+            FailureLog.logShutdown(claimed, failed.error());
         } else if (failed.error() instanceof OutOfMemoryError) {
             claimed.markOutOfMemory();
         }
@@ -461,7 +465,6 @@ public final class AttemptRunner {
      */
     public boolean close(Duration atMost) {
         boolean allEnded = true;
-        UnaryOperator<TaskRecord> lost = rules.lostTransition("The node stopped while the task was still running.");
         for (ClaimedTask claimed : claimedTasks.all()) {
             if (claimed.state() == ClaimedTask.ClaimState.RUNNING
                     && (claimed.holdsLimit() || claimed.record().isExclusive())) {
@@ -476,6 +479,8 @@ public final class AttemptRunner {
                                 + "and the task's onNodeLoss setting decides whether the task runs again",
                         claimed);
                 TaskRecord before = claimed.record();
+                UnaryOperator<TaskRecord> lost =
+                        rules.lostTransition(claimed, "The node stopped while the task was still running.");
                 UnaryOperator<TaskRecord> transition = isExcusedByShutdown(claimed)
                         ? record -> lost.apply(Transitions.excuseAttempt(record, record.attempt()))
                         : lost;

@@ -14,6 +14,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RerunError;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,7 @@ public final class ClaimedTask implements Claim {
     private volatile boolean outOfMemory;
     private volatile boolean recordsState;
     private volatile boolean lostCheckpoint;
+    private volatile boolean advanced;
     private volatile @Nullable Duration schedulePeriod;
     private volatile @Nullable FailedStep failedStep;
 
@@ -79,6 +81,8 @@ public final class ClaimedTask implements Claim {
 
     /** Weak, because a task in a loop can catch any number of exceptions. */
     private final Set<Throwable> ordinaryExceptions = Collections.newSetFromMap(new WeakHashMap<>());
+
+    private final Set<Throwable> stepExceptions = Collections.newSetFromMap(new WeakHashMap<>());
 
     /**
      * @param worker the id of the {@link WorkerLease} under which this node has claimed the task
@@ -200,6 +204,18 @@ public final class ClaimedTask implements Claim {
         return step != null && isCause.test(step.error()) ? step.name() : null;
     }
 
+    /** Records that a step, or the transaction around a step, carries this exception past the {@code catch} blocks. */
+    synchronized void markFromStep(Outcome.Failed failed) {
+        stepExceptions.add(failed.error());
+    }
+
+    /** Returns whether the failure comes from such an exception. A future or an aspect that wraps the error exposes it to the blocks. */
+    synchronized boolean isFromStep(Outcome.Failed failed) {
+        return failed.causes()
+                .takeWhile(cause -> !(cause instanceof RerunError))
+                .anyMatch(stepExceptions::contains);
+    }
+
     /** Records that a step passes this exception to the task's {@code catch} blocks, which may undo earlier steps. */
     synchronized void markOrdinary(Outcome.Failed failed) {
         // With NodeLoss.FAIL, an interruption is an exception too, and not even retry may repeat it.
@@ -226,6 +242,15 @@ public final class ClaimedTask implements Claim {
     @Override
     public synchronized long checkpointNo() {
         return checkpointNo;
+    }
+
+    @Override
+    public void setAdvanced(boolean advanced) {
+        this.advanced = advanced;
+    }
+
+    boolean hasAdvanced() {
+        return advanced;
     }
 
     void markCheckpointLost() {

@@ -7,6 +7,7 @@ import org.hatask.internal.durable.submit.FailureHandlers;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Logs failed attempts. Only the node whose change the store has accepted calls this class, so each failure is logged once in the cluster.
@@ -46,13 +47,26 @@ public final class FailureLog {
         }
     }
 
+    /** Logs the exception of an attempt that counts as interrupted, because the task store keeps only its type. */
+    static void logShutdown(ClaimedTask claimed, Throwable thrown) {
+        write(
+                Level.WARN,
+                "Task " + claimed
+                        + " threw an exception during the shutdown of this node. The attempt counts as interrupted",
+                thrown);
+    }
+
     static void logError(String line, @Nullable Throwable thrown) {
+        write(Level.ERROR, line, thrown);
+    }
+
+    private static void write(Level level, String line, @Nullable Throwable thrown) {
         try {
-            log.error(line, thrown);
+            log.atLevel(level).setCause(thrown).log(line);
         } catch (RuntimeException | LinkageError | StackOverflowError e) {
             // Printing the stack trace runs application code and recurses over the causes. An error there must not
             // stop the engine.
-            log.error(line);
+            log.atLevel(level).log(line);
         }
     }
 }

@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.hatask.HaTaskTimeoutException;
@@ -89,18 +90,15 @@ final class OutcomeRules {
 
     /**
      * Returns the final change of the record for an outcome. Serializing a result or an exception runs application code, which may throw.
+     *
+     * @param outcome the result of {@link #afterShutdownRule}
      */
     UnaryOperator<TaskRecord> finalTransition(
             ClaimedTask claimed, @Nullable Outcome outcome, @Nullable Throwable error) {
-        if (outcome instanceof Outcome.Failed failed && isCausedByShutdown(claimed, failed)) {
-            String type = failed.error().getClass().getName();
-            return finalTransition(
-                    claimed, Outcome.Unknown.interrupted("the shutdown of the node caused a " + type), null);
-        }
         boolean interrupted =
                 outcome instanceof Outcome.Unknown unknown && unknown.cause() == Outcome.Unknown.Cause.INTERRUPTED;
         if (interrupted && stopReason.get() == StopReason.ENGINE_FAILURE) {
-            return lostTransition("The HA engine of the executing node failed.");
+            return lostTransition(claimed, "The HA engine of the executing node failed.");
         }
         try {
             return transition(claimed, outcome, error);
@@ -142,7 +140,7 @@ final class OutcomeRules {
                 && failed.isLostCall()
                 && claimed.record().rerunsOnNodeLoss()) {
             // This counts towards the parking limit, because the call may have killed the node.
-            return lostTransition("The node that executed a nested task call was lost.");
+            return lostTransition(claimed, "The node that executed a nested task call was lost.");
         }
         String unreadable = findUnreadableValue(claimed.record(), outcome);
         if (unreadable != null) {
@@ -183,8 +181,26 @@ final class OutcomeRules {
                 : Transitions.markInterrupted(record, clock.instant(), "The task store has lost a cancellation.");
     }
 
-    boolean isCausedByShutdown(ClaimedTask claimed, Outcome.Failed failed) {
-        return stopReason.get() != StopReason.NONE && failed.mayBeCausedByShutdown() && !claimed.isOrdinary(failed);
+    /**
+     * Returns an interruption in place of a failure that the stop of this node may have caused, and any other outcome unchanged.
+     *
+     * @param hasStoredStep may read the task store, and is called only during a shutdown
+     */
+    @Nullable
+    Outcome afterShutdownRule(ClaimedTask claimed, @Nullable Outcome outcome, BooleanSupplier hasStoredStep) {
+        StopReason reason = stopReason.get();
+        if (reason == StopReason.NONE || !(outcome instanceof Outcome.Failed failed) || claimed.isOrdinary(failed)) {
+            return outcome;
+        }
+        // An exception outside the steps has passed the catch blocks, which may have undone a stored step.
+        boolean interrupted = failed.mayBeCausedByShutdown()
+                || (reason == StopReason.SHUTDOWN
+                        && policy(claimed.task()).rerunsInShutdown(failed)
+                        && (claimed.isFromStep(failed) || !hasStoredStep.getAsBoolean()));
+        return interrupted
+                ? Outcome.Unknown.interrupted(
+                        "the task threw a " + failed.error().getClass().getName() + " during the shutdown of its node")
+                : failed;
     }
 
     /** Describes the stored value because of which the task must wait for another node; null if there is none. */
@@ -216,8 +232,10 @@ final class OutcomeRules {
     }
 
     /** Returns the transition for a lost attempt, which counts towards the parking limit. */
-    UnaryOperator<TaskRecord> lostTransition(String reason) {
-        return record -> Transitions.markLost(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK);
+    UnaryOperator<TaskRecord> lostTransition(ClaimedTask claimed, String reason) {
+        return record -> claimed.hasAdvanced()
+                ? Transitions.markLostAdvancing(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK)
+                : Transitions.markLost(record, clock.instant(), reason, TaskSupervisor.DEATHS_TO_PARK);
     }
 
     private UnaryOperator<TaskRecord> successTransition(TaskDefinition task, Outcome.Succeeded succeeded) {

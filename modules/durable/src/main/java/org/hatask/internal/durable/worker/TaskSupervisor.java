@@ -53,7 +53,8 @@ public final class TaskSupervisor implements ClusterListener {
     /**
      * The parking limit: a task is parked after this many nodes have died while executing the task. The task may be the cause, so it
      * runs again only if an operator retries it. After the first death, all tasks restart in parallel. After the second death,
-     * {@link ClaimedTasks} keeps them apart, so that the third death parks only its cause.
+     * {@link ClaimedTasks} keeps them apart, so that the third death parks only its cause. The loss of an attempt that had
+     * advanced {@linkplain Transitions#markLostAdvancing starts the count again}.
      */
     public static final int DEATHS_TO_PARK = 3;
 
@@ -203,11 +204,13 @@ public final class TaskSupervisor implements ClusterListener {
                     .filter(task -> tried.add(task.id()) && !wouldOverlap(task, workers))
                     .toList();
             Map<String, TaskRecord> byId = abandoned.stream().collect(Collectors.toMap(TaskRecord::id, task -> task));
+            Map<String, Long> advancingClaims =
+                    byId.isEmpty() ? Map.of() : store.journal().advancingClaims(List.copyOf(byId.keySet()));
             // Another node may have recovered a task meanwhile, and a third may have claimed it.
             recovered = reportReassignments(writer.change(
                     byId.keySet(),
                     stored -> stored.hasClaimOf(Objects.requireNonNull(byId.get(stored.id())))
-                            ? recover(stored, workers, store.now())
+                            ? recover(stored, workers, advancingClaims, store.now())
                             : stored));
             anyRecovered |= recovered > 0;
         } while (recovered > 0);
@@ -226,12 +229,15 @@ public final class TaskSupervisor implements ClusterListener {
     /**
      * Records the attempt as lost.
      */
-    private TaskRecord recover(TaskRecord task, List<EndedWorker> workers, Instant now) {
+    private TaskRecord recover(
+            TaskRecord task, List<EndedWorker> workers, Map<String, Long> advancingClaims, Instant now) {
         String reason = "Node " + task.lastNode()
                 + " died or was disconnected while executing the task. The outcome of the attempt is unknown.";
         boolean excused = workers.stream().anyMatch(worker -> worker.wasStopping() && task.isHeldBy(worker.id()));
-        return Transitions.markLost(
-                excused ? Transitions.excuseAttempt(task, task.attempt()) : task, now, reason, DEATHS_TO_PARK);
+        TaskRecord running = excused ? Transitions.excuseAttempt(task, task.attempt()) : task;
+        return advancingClaims.getOrDefault(task.id(), 0L) == task.claimNo()
+                ? Transitions.markLostAdvancing(running, now, reason, DEATHS_TO_PARK)
+                : Transitions.markLost(running, now, reason, DEATHS_TO_PARK);
     }
 
     private long reportReassignments(List<TaskChange> changes) {

@@ -10,7 +10,7 @@ import org.hatask.NodeLoss;
 import org.hatask.TaskState;
 import org.junit.jupiter.api.Test;
 
-/** Tests how steps reset the failures of a task that allows two failures. */
+/** Tests how steps reset the failures of a task that allows two failures, and how an advancing attempt resets the node deaths. */
 class CheckpointTest {
 
     private static final Instant NOW = Instant.parse("2026-01-01T00:00:00Z");
@@ -56,6 +56,49 @@ class CheckpointTest {
         failAttempt(1);
 
         assertThat(task.avoidance()).isEqualTo(new Avoidance(Set.of("n1"), NOW.plusSeconds(2)));
+    }
+
+    private void crash(boolean advanced) {
+        startAttempt(0);
+        task = advanced
+                ? Transitions.markLostAdvancing(task, NOW, "Lost.", 3)
+                : Transitions.markLost(task, NOW, "Lost.", 3);
+    }
+
+    @Test
+    void theCrashOfAnAdvancingAttemptIsTheFirstOneTenTimesUntilAnOperatorRetriesTheTask() {
+        for (int round = 0; round < 2; round++) {
+            crash(false);
+            crash(false);
+            for (int deaths : List.of(1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 2, 3)) {
+                crash(true);
+                assertThat(task.nodeDeaths()).isEqualTo(deaths);
+            }
+            assertThat(task.state()).isEqualTo(TaskState.PARKED);
+            task = Transitions.retry(task, NOW);
+        }
+    }
+
+    @Test
+    void aNodeThatWasOnlyFrozenLeavesTheCountAsIfItsAttemptHadNotRun() {
+        List.of(false, true, false, true).forEach(this::crash);
+
+        assertThat(Transitions.excuseAttempt(task, 3).nodeDeaths()).isOne();
+        assertThat(Transitions.excuseAttempt(task, 2).nodeDeaths()).isOne();
+        assertThat(Transitions.excuseAttempt(task, 4).nodeDeaths()).isEqualTo(2);
+        for (int attempt : List.of(4, 2, 1, 3)) {
+            task = Transitions.excuseAttempt(task, attempt);
+        }
+        assertThat(task.nodeDeaths()).isZero();
+        assertThat(task.lostAdvancing()).isEmpty();
+    }
+
+    @Test
+    void excusingAnAttemptThatNoLongerCountsLeavesTheTaskParked() {
+        List.of(false, true, false, false).forEach(this::crash);
+
+        assertThat(Transitions.excuseAttempt(task, 1).state()).isEqualTo(TaskState.PARKED);
+        assertThat(Transitions.excuseAttempt(task, 3).state()).isEqualTo(TaskState.PENDING);
     }
 
     @Test

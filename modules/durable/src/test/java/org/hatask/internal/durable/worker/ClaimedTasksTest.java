@@ -6,12 +6,18 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.NodeLoss;
+import org.hatask.TaskState;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskRecord;
+import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -117,6 +123,46 @@ class ClaimedTasksTest {
         tasks.finish(first);
 
         assertThat(tasks.assignSlot()).isSameAs(urgent);
+    }
+
+    /** In each round, a new node takes all the tasks that it may, and crashes if the leaking task is among them. */
+    @ParameterizedTest
+    @CsvSource({"0", "1", "2"})
+    void aTaskThatAdvancesAndLeaksMemoryIsParkedByItsTwelfthCrashAndParksNoOtherTask(int leaking) {
+        Instant now = Instant.EPOCH;
+        List<TaskRecord> stored = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            stored.add(TaskRecord.submitted("" + i, "mail", "[]", now, "n1", null, Duration.ZERO, null, 1));
+        }
+        while (stored.stream().anyMatch(TaskRecord::isWaiting)) {
+            ClaimedTasks node = new ClaimedTasks(9, name -> false, name -> null, Map.of(), id -> false);
+            List<ClaimedTask> running = new ArrayList<>();
+            for (TaskRecord task : stored) {
+                if (task.isWaiting() && task.nodeDeaths() <= node.maxNodeDeaths()) {
+                    TaskRecord claimed = task.claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
+                    running.add(new ClaimedTask("w.1", mail, claimed, 0, 0, List.of()));
+                    assertThat(node.add(running.subList(running.size() - 1, running.size())))
+                            .isEmpty();
+                }
+            }
+            boolean crashes =
+                    running.stream().anyMatch(each -> each.record().id().equals("" + leaking));
+            for (ClaimedTask each : running) {
+                int index = Integer.parseInt(each.record().id());
+                if (index == leaking) {
+                    stored.set(index, Transitions.markLostAdvancing(each.record(), now, "Lost.", 3));
+                } else if (crashes) {
+                    stored.set(index, Transitions.markLost(each.record(), now, "Lost.", 3));
+                } else {
+                    stored.set(index, Transitions.markSucceeded(each.record(), now, "[]"));
+                }
+            }
+        }
+
+        TaskRecord parked = stored.remove(leaking);
+        assertThat(parked.state()).isEqualTo(TaskState.PARKED);
+        assertThat(parked.attempt()).isEqualTo(12);
+        assertThat(stored).extracting(TaskRecord::state).containsOnly(TaskState.SUCCEEDED);
     }
 
     private ClaimedTask afterDeaths(int deaths) {

@@ -75,10 +75,10 @@ final class PostgreSqlWrites implements WriteStrategy {
                     d.withIdleLimit("set_config('enable_seqscan', NULL, TRUE)", JdbcTaskTransaction.IDLE_SECONDS)));
 
     private static final String SAVE_CHECKPOINTS = withHeldEntries("FOR UPDATE SKIP LOCKED") + """
-            INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key, changed_at)
-            SELECT {cluster}, id, content, children, :encryption_key, {now} - age * INTERVAL '1 millisecond' FROM held
+            INSERT INTO {checkpoints} (cluster, id, content, children, encryption_key, advanced_by, changed_at)
+            SELECT {cluster}, id, content, children, :encryption_key, advanced_by, {now} - age * INTERVAL '1 millisecond' FROM held
             ON CONFLICT (id) DO UPDATE SET content = EXCLUDED.content, children = EXCLUDED.children, encryption_key = EXCLUDED.encryption_key,
-                changed_at = EXCLUDED.changed_at RETURNING id
+                advanced_by = EXCLUDED.advanced_by, changed_at = EXCLUDED.changed_at RETURNING id
             """;
 
     private static final String SAVE_PROGRESS = withHeldEntries("") + """
@@ -97,8 +97,9 @@ final class PostgreSqlWrites implements WriteStrategy {
         return """
                 WITH held AS (
                     SELECT s.* FROM unnest((SELECT CAST(:ids AS text[])), (SELECT CAST(:claims AS int8[])), (SELECT CAST(:nodes AS text[])),
-                                           (SELECT CAST(:contents AS text[])), (SELECT CAST(:children AS int4[])), (SELECT CAST(:ages AS int8[])))
-                                    s (id, claim_no, node, content, children, age), LATERAL (
+                                           (SELECT CAST(:contents AS text[])), (SELECT CAST(:children AS int4[])), (SELECT CAST(:ages AS int8[])),
+                                           (SELECT CAST(:advancedBy AS int8[])))
+                                    s (id, claim_no, node, content, children, age, advanced_by), LATERAL (
                         SELECT FROM {tasks}
                         WHERE id = s.id AND CASE WHEN claim_no = s.claim_no AND last_node_id = s.node
                             AND state = 'RUNNING' THEN TRUE ELSE FALSE END LIMIT 1 %s) t)
@@ -141,6 +142,8 @@ final class PostgreSqlWrites implements WriteStrategy {
                 entries.stream().map(Entry::children).toArray(Integer[]::new),
                 "ages",
                 entries.stream().map(Entry::unchangedMillis).toArray(Long[]::new),
+                "advancedBy",
+                entries.stream().map(Entry::advancedBy).toArray(Long[]::new),
                 "encryption_key",
                 Objects.requireNonNull(rows.get(0).get("encryption_key")));
         String sql = kind == Kind.CHECKPOINT ? SAVE_CHECKPOINTS : SAVE_PROGRESS;

@@ -88,6 +88,9 @@ public record Column(String name, ColumnType kind, Function<TaskRecord, @Nullabl
             number("attempts_before", task -> (long) task.attemptsBefore()),
             number("failures", task -> (long) task.failures()),
             number("node_deaths", task -> (long) task.nodeDeaths()),
+            text(
+                    "lost_advancing",
+                    task -> task.lostAdvancing().isEmpty() ? null : TaskJson.toJson(task.lostAdvancing())),
             new Column("cancel_requested", ColumnType.FLAG, TaskRecord::cancelRequested),
             text("last_node_id", TaskRecord::lastNode),
             time("ended_at", TaskRecord::endedAt),

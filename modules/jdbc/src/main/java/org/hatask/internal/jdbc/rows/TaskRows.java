@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.Avoidance;
 import org.hatask.internal.durable.model.BatchMember;
@@ -185,6 +186,7 @@ public final class TaskRows {
                 row.getInt("attempts_before"),
                 row.getInt("failures"),
                 row.getInt("node_deaths"),
+                lostAdvancing(row.getString("lost_advancing")),
                 claimNo,
                 worker == null || running == null ? null : new Lease(worker, running.node()),
                 row.getBoolean("cancel_requested"),
@@ -217,6 +219,14 @@ public final class TaskRows {
 
     private static List<TaskAttempt> attempts(String json) {
         return json.equals(NO_ATTEMPTS) ? List.of() : require(TaskJson.readAttempts(json), "its attempts");
+    }
+
+    private static List<Integer> lostAdvancing(@Nullable String json) {
+        return json == null
+                ? List.of()
+                : IntStream.of(require(TaskJson.read(json, int[].class), "its list of lost attempts"))
+                        .boxed()
+                        .toList();
     }
 
     private static <T> T require(Optional<T> value, String description) {

@@ -48,12 +48,15 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
     public static final Sql SAVE_CHECKPOINT = new Sql(d -> d.upsert(
             "{checkpoints}",
             "id",
-            "cluster, id, content, children, encryption_key, changed_at",
-            "{cluster}, :id, :content, :children, :encryption_key, {nowPlus :offset}"));
+            "cluster, id, content, children, encryption_key, advanced_by, changed_at",
+            "{cluster}, :id, :content, :children, :encryption_key, :advanced_by, {nowPlus :offset}"));
     static final String RAISE_NUMBER = "UPDATE {checkpoints} SET checkpoint_no = checkpoint_no + 1 WHERE id = :id";
     static final String SELECT_NUMBER = "SELECT checkpoint_no FROM {checkpoints} WHERE id = :id";
     private static final Sql SELECT_NUMBERS =
             new Sql(d -> "SELECT id, checkpoint_no FROM {checkpoints} WHERE " + d.hasId());
+
+    private static final Sql SELECT_ADVANCING_CLAIMS =
+            new Sql(d -> "SELECT id, advanced_by FROM {checkpoints} WHERE " + d.hasId());
 
     private static final Sql SAVE_PROGRESS = new Sql(
             d -> d.upsert("{progress}", "id", "cluster, id, content, changed_at", "{cluster}, :id, :content, {now}"));
@@ -125,6 +128,12 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         return connections.queryMap(SELECT_NUMBERS.in(connections), Map.of("ids", taskIds), row -> row.getLong(2));
     }
 
+    @Override
+    public Map<String, Long> advancingClaims(List<String> taskIds) {
+        return connections.queryMap(
+                SELECT_ADVANCING_CLAIMS.in(connections), Map.of("ids", taskIds), row -> row.getLong(2));
+    }
+
     private Map<String, ?> parameters(Entry entry) {
         EncryptedColumns encrypted = connections.encryptedColumns();
         String id = entry.task().id();
@@ -133,7 +142,18 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         Object key = SqlSession.nullable(encrypted.keyForWriting(), Types.VARCHAR);
         long offset = -entry.unchangedMillis();
         return Map.of(
-                "id", id, "content", content, "children", entry.children(), "encryption_key", key, "offset", offset);
+                "id",
+                id,
+                "content",
+                content,
+                "children",
+                entry.children(),
+                "encryption_key",
+                key,
+                "advanced_by",
+                entry.advancedBy(),
+                "offset",
+                offset);
     }
 
     static String boundTo(Kind kind, ResultSet row) throws SQLException {
@@ -256,7 +276,8 @@ public record JournalTables(TaskStoreConnections connections, ApplicationTransac
         if (TaskDialect.of(session).hasGapLocks()) {
             // At REPEATABLE READ, deleting a missing row locks a range of ids, and the entries of other tasks would
             // wait.
-            Map<String, ?> empty = Map.of("id", id, "content", "", "children", 0, "encryption_key", "", "offset", 0L);
+            Map<String, ?> empty = Map.of(
+                    "id", id, "content", "", "children", 0, "encryption_key", "", "advanced_by", 0L, "offset", 0L);
             session.update(SAVE_CHECKPOINT.in(session), empty);
             session.update(SAVE_PROGRESS.in(session), empty);
         }

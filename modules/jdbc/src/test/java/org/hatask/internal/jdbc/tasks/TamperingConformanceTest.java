@@ -43,6 +43,7 @@ abstract class TamperingConformanceTest {
             "attempts_before",
             "failures",
             "node_deaths",
+            "lost_advancing",
             "claim_no",
             "cancel_requested",
             "worker_id",

@@ -1467,7 +1467,7 @@ public abstract class TaskStoreConformanceTest {
         Instant before = store.now().minusSeconds(1);
         JournalStore.Entry progress = new JournalStore.Entry(reporting, JournalStore.Kind.PROGRESS, "half", 0);
         JournalStore.Entry repeated =
-                new JournalStore.Entry(repeating, JournalStore.Kind.CHECKPOINT, "1", 0, 3_600_000);
+                new JournalStore.Entry(repeating, JournalStore.Kind.CHECKPOINT, "1", 0, 3_600_000, 0);
 
         journal.write(List.of(checkpoint(saving, "1"), repeated, progress));
 
@@ -1481,6 +1481,22 @@ public abstract class TaskStoreConformanceTest {
                 List.of(checkpoint(repeating, "2"), new JournalStore.Entry(reporting, progress.kind(), "all", 0)));
 
         assertThat(journal.changedAfter(ids, later)).containsOnly(repeating.id(), reporting.id());
+    }
+
+    @Test
+    void aCheckpointNamesTheClaimThatHasAdvancedItAndTheTaskKeepsItsLostAttempts() {
+        JournalStore journal = store.journal();
+        TaskRecord running = start(submit(task("mail").build(store)));
+        List<String> ids = List.of(running.id(), "silent");
+
+        for (long advancedBy : List.of(running.claimNo(), 0L, running.claimNo())) {
+            journal.write(
+                    List.of(new JournalStore.Entry(running, JournalStore.Kind.CHECKPOINT, "1", 0, 0, advancedBy)));
+            assertThat(journal.advancingClaims(ids)).isEqualTo(Map.of(running.id(), advancedBy));
+        }
+        change(Transitions.markLostAdvancing(running, store.now(), "died", 3));
+
+        assertThat(store.find(ids).get(0).lostAdvancing()).containsExactly(1);
     }
 
     protected static JournalStore.Entry checkpoint(TaskRecord task, String text) {

@@ -50,8 +50,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.core.AliasRegistry;
 import org.springframework.scheduling.annotation.EnableScheduling;
@@ -319,6 +321,23 @@ class SchedulesWithoutStoreTest {
         cluster.stop(first.node());
 
         assertThat(awaitStart(2).planned()).isEqualTo(first.planned());
+    }
+
+    @Test
+    void aRunThatThrowsAfterAShutdownHasBegunStartsAgainOnAnotherNode() {
+        Start first = startEndlessRun();
+        lastStep = () -> {
+            if (TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("the child process was terminated");
+            }
+        };
+        ApplicationContext context = cluster.node(first.node()).context();
+
+        context.publishEvent(new ContextClosedEvent(context));
+        proceed.countDown();
+
+        assertThat(awaitStart(2).planned()).isEqualTo(first.planned());
+        assertThat(awaitStart(2).node()).isNotEqualTo(first.node());
     }
 
     @Test

@@ -311,7 +311,10 @@ class ScheduleModelTest {
                         case "failure" -> Transitions.markFailed(run, database.now, DECLINED, null);
                         case "retry" -> Transitions.markFailed(run, database.now, DECLINED, Duration.ZERO);
                         case "shutdown" -> Transitions.markInterrupted(run, database.now, outcome);
-                        default -> Transitions.markLost(run, database.now, outcome, Integer.MAX_VALUE);
+                        default ->
+                            run.attempt() % 2 == 0
+                                    ? Transitions.markLostAdvancing(run, database.now, outcome, Integer.MAX_VALUE)
+                                    : Transitions.markLost(run, database.now, outcome, Integer.MAX_VALUE);
                     });
             if (run.state().isFinished()) {
                 model.owed.remove(hourOfRun());

@@ -1,5 +1,7 @@
 package org.hatask.campaign.programs.check;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
@@ -8,6 +10,7 @@ import org.hatask.NodeLoss;
 import org.hatask.campaign.programs.app.ProgramException;
 import org.hatask.campaign.programs.history.Attempt;
 import org.hatask.campaign.programs.history.Event.Kind;
+import org.hatask.campaign.programs.history.Heartbeat;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
 import org.hatask.campaign.programs.history.Recording.ManualRetry;
@@ -20,6 +23,7 @@ record FailurePromises(History history, List<Violation> violations) {
 
     static final int ATTEMPTS_AFTER_OUTAGE = 8;
     private static final int CRASHES_THAT_PARK = 3;
+    private static final int CRASHES_THAT_COUNT_AS_FIRST = 10;
 
     void check() {
         history.recording().retries().stream()
@@ -30,6 +34,7 @@ record FailurePromises(History history, List<Violation> violations) {
                 int before = 0;
                 for (HandledFailure failure : history.failures(task.id())) {
                     aTaskGivesUpOnlyForAReason(declaration, failure, before);
+                    anExceptionInAShutdownIsAnInterruption(declaration, failure);
                     // A frozen node that returns takes its task out of the parking, which resets nothing.
                     before = failure.reason() == Reason.PARKED ? before : failure.attempts();
                 }
@@ -65,8 +70,11 @@ record FailurePromises(History history, List<Violation> violations) {
         switch (failure.reason()) {
             case THREW, TIMED_OUT -> aTaskGetsAllItsAttempts(declaration, failure, attempts);
             case PARKED -> {
-                if (attempts.stream().filter(FailurePromises::mayHaveCrashed).count() < CRASHES_THAT_PARK) {
-                    add("Only the third crash parks a task.", "Fewer attempts have lost their node.", failure);
+                if (mostCrashesThatCount(attempts) < CRASHES_THAT_PARK) {
+                    add(
+                            "Only the third crash parks a task, and the crash of an advancing attempt is the first.",
+                            "Fewer attempts have lost their node.",
+                            failure);
                 }
             }
             case OUTCOME_UNKNOWN -> {
@@ -80,6 +88,47 @@ record FailurePromises(History history, List<Violation> violations) {
                 }
             }
         }
+    }
+
+    /** Starts the count again only after a certain crash. A node that was shutting down, frozen or cut off may have been excused. */
+    private static int mostCrashesThatCount(List<Optional<Attempt>> attempts) {
+        List<Optional<Attempt>> crashed =
+                attempts.stream().filter(FailurePromises::mayHaveCrashed).toList();
+        int count = 0;
+        for (int i = 0; i < crashed.size(); i++) {
+            boolean isFirst = i < CRASHES_THAT_COUNT_AS_FIRST
+                    && crashed.get(i)
+                            .filter(FailurePromises::wasKilledAfterAdvancing)
+                            .isPresent();
+            count = isFirst ? 1 : count + 1;
+        }
+        return count;
+    }
+
+    private static boolean wasKilledAfterAdvancing(Attempt attempt) {
+        long end = attempt.process().lastSeenAt();
+        return attempt.end().isEmpty()
+                && attempt.last().remainingMillis() > (end - attempt.last().time()) / 1_000_000 + 1000
+                && attempt.heldItsClaim()
+                && attempt.process().hadNoGap(new Interval(attempt.startedAt(), end))
+                && !attempt.process().wasStopping(end)
+                && hasStoredANewStep(attempt);
+    }
+
+    /** Judges only tasks without steps, because an exception outside the steps stays a failure once a step is stored. */
+    private void anExceptionInAShutdownIsAnInterruption(Declaration declaration, HandledFailure failure) {
+        boolean hasSteps = history.attemptsOfTask(failure.taskId()).stream()
+                .anyMatch(attempt -> attempt.events(Kind.STEP_STARTED).findAny().isPresent());
+        history.attempt(failure.taskId(), failure.attempts())
+                .filter(attempt ->
+                        failure.reason() == Reason.THREW && declaration.onNodeLoss() == NodeLoss.RERUN && !hasSteps)
+                .filter(attempt -> attempt.end().isPresent() && threwOnPurpose(attempt))
+                // The heartbeat can show the shutdown before HA Task has received the same event.
+                .filter(attempt -> attempt.process().wasStopping(attempt.endedAt() - SECONDS.toNanos(2)))
+                .ifPresent(attempt -> add(
+                        "An exception during a shutdown is an interruption.",
+                        attempt + " has failed the task.",
+                        failure));
     }
 
     private void aTaskGetsAllItsAttempts(
@@ -126,9 +175,22 @@ record FailurePromises(History history, List<Violation> violations) {
                     || attempt.events(Kind.STEP_FINISHED).findAny().isPresent()) {
                 failures = 0;
             }
-            failures = threwOnPurpose(attempt) && attempt.hasFailed() && attempt.wasUndisturbed() ? failures + 1 : 0;
+            boolean isStoredFailure = threwOnPurpose(attempt)
+                    && attempt.hasFailed()
+                    && attempt.wasUndisturbed()
+                    && !mayHaveMetAShutdown(attempt);
+            failures = isStoredFailure ? failures + 1 : 0;
             previous = attempt;
         }
+    }
+
+    /** Returns whether the attempt's exception may count as an interruption. The next heartbeat shows a shutdown that has just begun. */
+    static boolean mayHaveMetAShutdown(Attempt attempt) {
+        return attempt
+                .process()
+                .heartbeats(new Interval(attempt.startedAt(), attempt.endedAt() + SECONDS.toNanos(2)))
+                .stream()
+                .anyMatch(heartbeat -> heartbeat.phase() == Heartbeat.Phase.STOPPING);
     }
 
     static boolean threwOnPurpose(Attempt attempt) {

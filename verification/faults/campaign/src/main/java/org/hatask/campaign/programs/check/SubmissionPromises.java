@@ -88,8 +88,7 @@ record SubmissionPromises(History history, List<Violation> violations) {
                                 .filter(attempt -> attempt.endedAt() > expiry)))
                 .filter(attempt -> attempt.endedWith(Kind.SNOOZED) || FailurePromises.threwOnPurpose(attempt))
                 .filter(attempt -> !attempt.last().stopped() && !attempt.last().mayTimeOut())
-                .filter(attempt ->
-                        attempt.wasUndisturbed() && !attempt.process().wasStopping(attempt.endedAt()))
+                .filter(attempt -> attempt.wasUndisturbed() && !FailurePromises.mayHaveMetAShutdown(attempt))
                 .filter(attempt -> !history.hasFailedBefore(attempt));
     }
 

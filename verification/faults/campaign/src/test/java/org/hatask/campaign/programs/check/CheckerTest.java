@@ -187,6 +187,33 @@ class CheckerTest {
         assertThat(brokenPromises()).singleElement().asString().contains("its own checkpoint and steps");
     }
 
+    @Test
+    void anExceptionFailsATaskOnlyBeforeAShutdown() {
+        runs(10, 20, Event.Kind.BROKE);
+        failures.add(new Rows.HandledFailure("t1", 1, Reason.THREW, "ProgramException"));
+        commitsIn(runs(30, 31));
+        assertThat(brokenPromises()).isEmpty();
+
+        heartbeats.replaceAll(old -> old.time() < SECONDS.toNanos(15)
+                ? old
+                : new Heartbeat(old.time(), "n1", 1, 0, false, Heartbeat.Phase.STOPPING, true, false));
+        assertThat(brokenPromises()).singleElement().asString().contains("during a shutdown");
+    }
+
+    @Test
+    void aCrashAfterANewStepIsTheFirstOne() {
+        for (int second : List.of(10, 20, 30)) {
+            attempts++;
+            events.add(event(second, Event.Kind.STARTED));
+        }
+        failures.add(new Rows.HandledFailure("t1", 3, Reason.PARKED, ""));
+        assertThat(brokenPromises()).noneMatch(promise -> promise.contains("third crash"));
+
+        events.add(event(31, Event.Kind.STEP_FINISHED));
+        events.add(event(31, Event.Kind.STEP_STORED));
+        assertThat(brokenPromises()).anyMatch(promise -> promise.contains("third crash"));
+    }
+
     private static Operation submission(Program program, Optional<Duration> timeToLive) {
         return new Operation.Submit(
                 Duration.ZERO, program, NO_TRANSACTION, Duration.ZERO, 0, timeToLive, Optional.empty(), false);

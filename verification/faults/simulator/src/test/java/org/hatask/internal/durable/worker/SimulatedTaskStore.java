@@ -25,6 +25,7 @@ import org.hatask.StoreUnavailableException;
 import org.hatask.TaskState;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskRecord;
@@ -36,7 +37,7 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Simulates the tables that leases, recovery and one schedule use. A real database would be too slow for thousands of simulated hours.
- * The public methods are those of {@link TaskStore}, {@link WorkerStore} and {@link ScheduleStore}.
+ * The public methods are those of {@link TaskStore}, {@link WorkerStore}, {@link JournalStore} and {@link ScheduleStore}.
  */
 final class SimulatedTaskStore {
 
@@ -54,9 +55,9 @@ final class SimulatedTaskStore {
 
     /** Returns the store as one node sees it. */
     TaskStore connect(BooleanSupplier isConnected) {
-        Class<?>[] types = {TaskStore.class, ScheduleStore.class, WorkerStore.class};
+        Class<?>[] types = {TaskStore.class, ScheduleStore.class, WorkerStore.class, JournalStore.class};
         return (TaskStore) Proxy.newProxyInstance(getClass().getClassLoader(), types, (proxy, method, arguments) -> {
-            if (Set.of("schedules", "workers").contains(method.getName())) {
+            if (Set.of("schedules", "workers", "journal").contains(method.getName())) {
                 return proxy;
             } else if (!isConnected.getAsBoolean()) {
                 throw new StoreUnavailableException("cut off", null);
@@ -68,6 +69,13 @@ final class SimulatedTaskStore {
                     ? own.invoke(this, arguments)
                     : InvocationHandler.invokeDefault(proxy, method, arguments);
         });
+    }
+
+    /** Lets every second attempt advance its checkpoint. */
+    public Map<String, Long> advancingClaims(List<String> taskIds) {
+        Map<String, Long> claims = new HashMap<>();
+        taskIds.forEach(id -> claims.put(id, tasks.get(id).claimNo() / 2 * 2));
+        return claims;
     }
 
     public Instant now() {
