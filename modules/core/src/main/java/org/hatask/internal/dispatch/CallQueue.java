@@ -202,7 +202,7 @@ final class CallQueue {
                 if (!hasRoom(node, now)) {
                     return null;
                 }
-                window(node).occupy();
+                window(node).occupy(now);
                 return new Place(node, window(node), usableNodes, hasWaited, now);
             }
         }
@@ -245,9 +245,16 @@ final class CallQueue {
             return !lines.hasLine(Set.of()) && hasRoom(other, now) && !isContended(other, now);
         }
 
-        /** While calls wait at the caller, they take each free place at once, so a free slot alone would never move this attempt. */
+        /**
+         * Returns whether a later call has found a free slot on the other node, or has even succeeded there. While calls wait at the
+         * caller, they take each free place at once, so {@link #hasFreeSlot} alone would never move this attempt.
+         */
         private boolean hasOvertaken(Node other, long now) {
-            return now - sentAt >= PATIENCE_ON_NODE.toNanos() && window(other).hasCompletedCallFromAfter(sentAt);
+            NodeWindow otherWindow = window(other);
+            return now - sentAt >= PATIENCE_ON_NODE.toNanos()
+                    && (otherWindow.hasCompletedCallFromAfter(sentAt)
+                            || (otherWindow.hasGotCallAfter(sentAt + PATIENCE_ON_NODE.toNanos())
+                                    && !isContended(other, now)));
         }
 
         @Override

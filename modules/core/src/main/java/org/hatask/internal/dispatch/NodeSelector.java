@@ -44,7 +44,7 @@ final class NodeSelector {
     /** For each node that refused as busy, the time from which the node may be tried again. */
     private final Map<String, Long> busyUntil = new HashMap<>();
 
-    /** The nodes that have handed this call back. */
+    /** The nodes that have handed this call back. They do not count as avoided, because a later call would only wait there too. */
     private final Set<String> leftNodes = new HashSet<>();
 
     private long leftUntil;
@@ -155,18 +155,17 @@ final class NodeSelector {
 
     /** Returns the incarnations of the nodes that this call may pass over, although another call could use them. */
     Set<String> avoidedNodes() {
-        if (history.count() == 0 && incapableNodes.isEmpty() && busyUntil.isEmpty() && leftNodes.isEmpty()) {
+        if (history.count() == 0 && incapableNodes.isEmpty() && busyUntil.isEmpty()) {
             return Set.of();
         }
-        return Stream.of(history.triedNodes(), incapableNodes, busyUntil.keySet(), leftNodes)
+        return Stream.of(history.triedNodes(), incapableNodes, busyUntil.keySet())
                 .flatMap(Set::stream)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
     /** Returns a thread-safe source of the healthy nodes that the current attempt could use. */
     Supplier<List<Node>> usableNodes() {
-        Set<String> avoided = new HashSet<>(avoidedNodes());
-        avoided.removeAll(leftNodes);
+        Set<String> avoided = avoidedNodes();
         return () -> {
             List<Node> nodes = without(target.possibleNodes(), avoided);
             return RoleRouter.filter(

@@ -27,6 +27,9 @@ final class NodeWindow {
     /** When the node last reported that a call waits there; null if the node has had a free slot since. */
     private @Nullable Long contendedAt;
 
+    /** When the latest call was sent to the node; null before the first call. */
+    private @Nullable Long latestStart;
+
     /** The latest start of a call that has succeeded here; null before the first success. */
     private @Nullable Long latestSuccessfulStart;
 
@@ -37,8 +40,9 @@ final class NodeWindow {
         return occupied + closed - extraPlaces < slots;
     }
 
-    void occupy() {
+    void occupy(long now) {
         occupied++;
+        latestStart = now;
     }
 
     /** @param othersWait whether calls wait in the queue */
@@ -74,6 +78,10 @@ final class NodeWindow {
         if (!hasCompletedCallFromAfter(start)) {
             latestSuccessfulStart = start;
         }
+    }
+
+    boolean hasGotCallAfter(long time) {
+        return latestStart != null && latestStart - time > 0;
     }
 
     /** Returns whether a call that started after this time has already succeeded here. */

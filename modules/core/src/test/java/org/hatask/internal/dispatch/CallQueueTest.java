@@ -8,6 +8,7 @@ import static org.hatask.internal.dispatch.SimulatedFleet.SECOND;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
@@ -250,6 +251,27 @@ class CallQueueTest {
         fleet.runFor(10 * SECOND);
 
         assertThat(fleet.openCalls()).hasSize(4);
+    }
+
+    @Test
+    void aCallIsHandedBackAsSoonAsALaterCallTakesAFreeSlot() {
+        start("patient");
+        Worker held = join(1);
+        held.holdSlots(FOREVER);
+        Worker free = join(1);
+        List<SimulatedCall> calls = new ArrayList<>();
+        while (calls.size() < 10) {
+            calls.add(caller.call(40 * SECOND));
+            fleet.runFor(100 * MILLI);
+        }
+        SimulatedCall behindOthers = calls.stream()
+                .filter(call -> call.sentTo.contains(held))
+                .findFirst()
+                .orElseThrow();
+
+        fleet.runFor(80 * SECOND);
+
+        assertThat(behindOthers.startedOn).containsExactly(free);
     }
 
     @Test
