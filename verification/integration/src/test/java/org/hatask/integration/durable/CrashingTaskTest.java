@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.hatask.BatchResult;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
@@ -27,6 +28,7 @@ import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
@@ -47,6 +49,9 @@ class CrashingTaskTest {
 
     @Component("jobs")
     static class Jobs {
+
+        @Autowired
+        private ObjectProvider<HaTasks> tasks;
 
         @Autowired
         private DataSource dataSource;
@@ -82,6 +87,18 @@ class CrashingTaskTest {
         public void ordered(@TaskKey String name) throws InterruptedException {
             advance(name);
         }
+
+        @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")
+        public void parent(String kind) throws InterruptedException {
+            tasks.getObject().prepare("jobs.child").submit();
+            advance(kind);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void child() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void finish(BatchResult children) {}
 
         private static void hold(String name) throws InterruptedException {
             RUNNING.computeIfAbsent(name, any -> new CountDownLatch(1)).await();
@@ -120,7 +137,7 @@ class CrashingTaskTest {
     @Test
     void tasksThatAdvanceKeepRunningInParallelButApartFromATaskOnItsLastChance() {
         List<String> advancing = List.of(
-                submit("jobs.advance", "checkpoint"),
+                submit("jobs.parent", "checkpoint of a batch"),
                 submit("jobs.advance", "step"),
                 submit("jobs.advance", "transaction"),
                 submit("jobs.ordered", "ordered"));

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import javax.sql.DataSource;
+import org.hatask.BatchResult;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
@@ -40,10 +42,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
+import org.springframework.transaction.support.TransactionTemplate;
 
 /** Tests which exceptions of durable tasks count as interruptions after a shutdown has begun. */
 @HaClusterTest(
@@ -61,6 +67,12 @@ class ShutdownExceptionsTest {
 
     @Component("jobs")
     static class Jobs {
+
+        @Autowired
+        private ObjectProvider<HaTasks> tasks;
+
+        @Autowired
+        private DataSource dataSource;
 
         @HaTask(delivery = Delivery.DURABLE)
         public void any(String kind) {
@@ -81,6 +93,9 @@ class ShutdownExceptionsTest {
             try {
                 switch (kind) {
                     case "in a step" -> failingStep.run();
+                    case "in a transaction around a step" ->
+                        new TransactionTemplate(new DataSourceTransactionManager(dataSource))
+                                .executeWithoutResult(status -> failingStep.run());
                     case "in a parallel step" ->
                         CompletableFuture.runAsync(context.wrap(failingStep), work -> new Thread(work).start())
                                 .join();
@@ -111,6 +126,18 @@ class ShutdownExceptionsTest {
         public void unlisted(String kind) {
             any(kind);
         }
+
+        @HaTask(delivery = Delivery.DURABLE, then = "jobs.finish")
+        public void parent(String kind) {
+            tasks.getObject().prepare("jobs.child").submit();
+            any(kind);
+        }
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void child() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void finish(BatchResult children) {}
 
         private static void fail(String kind) {
             entered.release();
@@ -168,11 +195,14 @@ class ShutdownExceptionsTest {
         start("unlisted", "unlisted");
         start("excluded", "excluded");
         start("once", "once");
+        start("parent", "parent");
+        start("any", "in a transaction around a step");
 
         node.context().publishEvent(new ContextClosedEvent(node.context()));
         proceed.complete(null);
 
         assertEnd(End.INTERRUPTED, "plain", "checkpoint", "snooze", "in a step", "ordered", "unlisted");
+        assertEnd(End.INTERRUPTED, "parent", "in a transaction around a step");
         assertEnd(End.FAILED, "memory", "after a step", "in a parallel step", "step and snooze", "excluded", "once");
         assertThat(UNDONE).doesNotContain("in a step").containsAll(List.of("after a step", "in a parallel step"));
         assertThat(output).contains("the converter of 'plain' was terminated");
