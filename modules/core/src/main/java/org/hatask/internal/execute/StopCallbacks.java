@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadFactory;
 import org.hatask.TaskContext;
 import org.hatask.internal.supervision.EngineThreads;
 import org.slf4j.Logger;
@@ -18,8 +18,8 @@ public final class StopCallbacks {
 
     private static final Logger log = LoggerFactory.getLogger(StopCallbacks.class);
 
-    /** Has no limit, because a callback may block for ever. Never closed, because attempts are still stopped after a shutdown. */
-    private static final Executor THREADS = Executors.newCachedThreadPool(EngineThreads.numbered("ha-close-"));
+    /** Not a pool, because attempts are still stopped after a shutdown, and idle threads would outlive the application context. */
+    private static final ThreadFactory THREADS = EngineThreads.numbered("ha-close-");
 
     private enum Phase {
         OPEN,
@@ -32,7 +32,7 @@ public final class StopCallbacks {
     private Phase phase = Phase.OPEN;
 
     public StopCallbacks() {
-        this(THREADS);
+        this(callback -> THREADS.newThread(callback).start());
     }
 
     StopCallbacks(Executor threads) {
