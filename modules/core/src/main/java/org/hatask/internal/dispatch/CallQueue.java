@@ -48,6 +48,9 @@ final class CallQueue {
     private volatile int waiting;
     private volatile long waitingSince;
 
+    /** When the youngest waiting call began its search. */
+    private volatile long youngestSince;
+
     /** Counts the wake-ups, so that a call notices one that happens between its search and its wait. */
     private volatile long wakeUps;
 
@@ -132,6 +135,7 @@ final class CallQueue {
                 entry = lines.add(avoidedNodes, callerThread, since);
                 hasWaited = true;
                 waitingSince = waiting == 0 ? now : waitingSince;
+                youngestSince = waiting == 0 || since - youngestSince > 0 ? since : youngestSince;
                 waiting++;
             }
             return entry;
@@ -172,8 +176,15 @@ final class CallQueue {
 
         /** Removes the nodes on which the call can no longer finish. A call that has not waited may use all nodes. */
         List<Node> inTime(List<Node> nodes, long deadline, long now) {
-            return RoleRouter.filter(
-                    nodes, node -> !hasWaited || !waitLimit.isReached(node.incarnation(), since, deadline, now));
+            return RoleRouter.filter(nodes, node -> !hasWaited || !isTooLate(node.incarnation(), deadline, now));
+        }
+
+        /** A call with little spare time leaves the slot to a younger call, unless all waiting calls are as late. */
+        private boolean isTooLate(String node, long deadline, long now) {
+            long youngest = youngestSince;
+            return waitLimit.isReached(node, youngest, youngest + (deadline - since), now)
+                    ? waitLimit.cannotFinish(node, since, deadline, now)
+                    : waitLimit.isReached(node, since, deadline, now);
         }
 
         /**

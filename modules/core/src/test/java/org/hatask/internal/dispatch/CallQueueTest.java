@@ -115,6 +115,18 @@ class CallQueueTest {
     }
 
     @Test
+    void theLastCallOfABurstNeedsNoSpareTimeAlsoAfterEarlierBursts() {
+        start("urgent");
+        join(1);
+
+        for (int burst = 0; burst < 3; burst++) {
+            List<SimulatedCall> calls = caller.fanOut(2, 4 * SECOND);
+            fleet.runUntilCallsEnd();
+            assertThat(calls).allMatch(call -> call.error == null);
+        }
+    }
+
+    @Test
     void aCallThatCanNoLongerFinishIsNotRun() {
         start("urgent");
         join(1);

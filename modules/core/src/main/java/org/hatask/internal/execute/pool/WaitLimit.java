@@ -46,11 +46,24 @@ public final class WaitLimit {
 
     /** Returns whether a call that has waited since {@code since} has too little time left to start. */
     public boolean isReached(String task, long since, long deadline, long now) {
+        long expected = expected(task, since);
+        // The margin allows for varying durations.
+        return lacksTime(expected, expected / 2 + RESPONSE_TIME.toNanos(), since, deadline, now);
+    }
+
+    /** Like {@link #isReached}, but without a margin for varying durations. Applies if no other call could use the slot better. */
+    public boolean cannotFinish(String task, long since, long deadline, long now) {
+        return lacksTime(expected(task, since), RESPONSE_TIME.toNanos(), since, deadline, now);
+    }
+
+    private long expected(String task, long since) {
         LastRuns runs = runsByTask.get(task);
         // Until a run finishes during the wait, the durations may come from a slow period that has ended.
-        long expected = runs == null || runs.finishedAt() - since < 0 ? 0 : runs.shortest();
-        // The margin allows for varying durations, but leaves at least half of the spare time for the wait.
-        long margin = Math.min(expected / 2 + RESPONSE_TIME.toNanos(), (deadline - since - expected) / 2);
-        return deadline - now < expected + margin;
+        return runs == null || runs.finishedAt() - since < 0 ? 0 : runs.shortest();
+    }
+
+    /** The margin leaves at least half of the spare time for the wait. */
+    private static boolean lacksTime(long expected, long margin, long since, long deadline, long now) {
+        return deadline - now < expected + Math.min(margin, (deadline - since - expected) / 2);
     }
 }
