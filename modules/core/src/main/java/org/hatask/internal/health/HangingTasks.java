@@ -62,12 +62,15 @@ final class HangingTasks {
         return longest != null && withoutSuccess > TIMES_LONGEST_CALL * longest.toNanos();
     }
 
+    /** Returns whether slots that are taken for this time can count as hanging. */
+    static boolean isLongEnough(Duration taken) {
+        return taken.compareTo(PATIENCE) >= 0;
+    }
+
     /** Returns whether a node hangs whose slots have all been taken for this time without a success, while the task succeeds elsewhere. */
     boolean hangsOnOneNode(String task, Duration withoutSuccess, long now) {
         Successes successes = successesByTask.get(task);
-        if (withoutSuccess.compareTo(PATIENCE) < 0
-                || successes == null
-                || now - successes.lastAt > PATIENCE.toNanos() / 2) {
+        if (!isLongEnough(withoutSuccess) || successes == null || now - successes.lastAt > PATIENCE.toNanos() / 2) {
             return false;
         }
         Duration longest = successes.durations.percentile(100);

@@ -429,8 +429,10 @@ public final class NodeHealth implements NodeHealthGate {
             if (waitingFor > call.slowAfterNanos && !found.containsKey(node.incarnation())) {
                 String reason =
                         "calls of task " + task.name() + " wait for a " + (slotUse == null ? "thread" : "free slot");
-                NodeCondition overload = new NodeCondition(BreakerStatus.UP, reason, clock.instant());
-                found.put(node.incarnation(), overloads.getOrDefault(node.incarnation(), overload));
+                NodeCondition before = overloads.get(node.incarnation());
+                found.put(
+                        node.incarnation(),
+                        new NodeCondition(BreakerStatus.UP, reason, before == null ? clock.instant() : before.since()));
             }
         }
         overloads = found;
@@ -439,11 +441,15 @@ public final class NodeHealth implements NodeHealthGate {
     /** Quarantines a node on which all slots of a task hang, whichever callers have sent those calls. */
     private void checkSlots(HealthReport report, long now) {
         NodeBreaker breaker = breakers.get(report.incarnation());
+        if (breaker == null) {
+            return;
+        }
+        breaker.endQuarantineIf(task -> !HangingTasks.isLongEnough(report.full().getOrDefault(task, Duration.ZERO)));
         report.full().forEach((task, time) -> {
-            if (breaker != null
-                    && hangingTasks.hangsOnOneNode(task, time, now)
+            if (hangingTasks.hangsOnOneNode(task, time, now)
                     && !breaker.times(task).hasSucceededSince(now - TimeUnit.NANOSECONDS.convert(time))) {
-                breaker.quarantine(
+                breaker.quarantineForSlots(
+                        task,
                         "all slots of task " + task + " have been taken for "
                                 + Durations.format(Duration.ofSeconds(time.toSeconds()))
                                 + ", while the task succeeds on other nodes. If such long calls are normal, set the task's slowAfter");

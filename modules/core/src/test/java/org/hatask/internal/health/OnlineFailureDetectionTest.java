@@ -134,6 +134,33 @@ class OnlineFailureDetectionTest {
     }
 
     @Test
+    void anOverloadNamesTheTaskThatWaitsNow() {
+        reportOverload("n1", "n2", "n3");
+        List<AttemptPermit> calls = tenCallsToN2();
+        TaskDefinition next = Tasks.of(HealthFixture.SampleTasks.class, "byKey");
+        fixture.startAttempt("n2", next);
+        fixture.advanceSeconds(2);
+
+        calls.forEach(AttemptPermit::abandon);
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(next.name()), Map.of()));
+
+        assertThat(fixture.advanceSeconds(1).health.overload(fixture.node("n2")).reason())
+                .contains(next.name());
+    }
+
+    @Test
+    void theQuarantineForHangingSlotsEndsAsSoonAsASlotIsFree() {
+        Map<String, Duration> full = Map.of(QUOTE.name(), Duration.ofSeconds(61));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(), full));
+        fixture.calls(1, "n1", USUAL, SUCCEEDED);
+        assertThat(fixture.advanceSeconds(1).advanceSeconds(1).status("n2")).isEqualTo(SICK);
+
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(), Map.of()));
+
+        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(BreakerStatus.PROBING);
+    }
+
+    @Test
     void theQueueOfAHotKeyIsNotSlownessAlthoughOtherNodesHaveRoom() {
         TaskDefinition task = Tasks.of(HealthFixture.SampleTasks.class, "byKey");
         for (int i = 0; i < 600; i++) {
