@@ -12,9 +12,11 @@ import java.util.concurrent.Executors;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.hatask.HaException;
+import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.context.CallerContext;
+import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
 import org.hatask.internal.execute.TaskObserver.RunObserver;
@@ -44,6 +46,7 @@ final class MethodCaller {
     private final CallerContext callerContext;
     private final ThreadState threadState;
     private final OutcomeListener listener;
+    private final RetryLog retryLog;
 
     /** The names of the tasks that {@link #warnIfCommitted} has reported. */
     private final Set<String> warnedTasks = ConcurrentHashMap.newKeySet();
@@ -73,6 +76,7 @@ final class MethodCaller {
         this.callerContext = callerContext;
         this.threadState = threadState;
         this.listener = listener;
+        this.retryLog = new RetryLog(nanoTime);
     }
 
     void collectChildrenWith(Children.Factory factory) {
@@ -197,8 +201,8 @@ final class MethodCaller {
         long now = nanoTime.getAsLong();
         long took = now - startNanos;
         Outcome outcome = sealChildren(runningAttempt, dropIfLate(runningAttempt, original, now));
-        if (outcome instanceof Outcome.Failed failed && origin(runningAttempt) == AttemptOrigin.REMOTE) {
-            logFailure(runningAttempt.details(), failed);
+        if (outcome instanceof Outcome.Failed failed && !runningAttempt.isDurable()) {
+            logFailure(runningAttempt, failed);
         }
         returned.observed().finished(outcome, took);
         listener.finished(runningAttempt, outcome, took);
@@ -223,8 +227,22 @@ final class MethodCaller {
         }
     }
 
-    /** Logs only at INFO, because the caller on the other node handles the failure. */
-    private static void logFailure(Attempt attempt, Outcome.Failed failed) {
+    /** Logs the failure of a direct call. Without a retry, INFO is enough, because the caller handles the exception. */
+    private void logFailure(RunningAttempt runningAttempt, Outcome.Failed failed) {
+        Attempt attempt = runningAttempt.details();
+        RetrySettings retry = attempt.task().retry().forCalls();
+        boolean hasLoggedTrace = retry.maxAttempts() > 1
+                && !failed.isCausedBy(SnoozeException.class)
+                && retry.noRetryFor().stream().noneMatch(type -> type.isInstance(failed.error()))
+                && retryLog.warnIfTraceIsDue(
+                        log,
+                        "Task " + attempt + " called by node " + attempt.callerNode() + " failed, and may be retried."
+                                + " This warning appears at most once a minute for each task and class of exception",
+                        attempt.task().name(),
+                        failed.error());
+        if (hasLoggedTrace || origin(runningAttempt) == AttemptOrigin.LOCAL) {
+            return;
+        }
         StackTraceElement[] trace = failed.error().getStackTrace();
         log.info(
                 "Task {} called by node {} failed with {} at {}. The calling node receives the exception",

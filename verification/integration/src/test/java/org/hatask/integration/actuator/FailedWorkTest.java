@@ -3,6 +3,7 @@ package org.hatask.integration.actuator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
@@ -52,6 +53,20 @@ class FailedWorkTest {
         public void mail(String to) {
             if (broken) {
                 throw new IllegalStateException("no mailbox " + to);
+            }
+        }
+
+        @HaTask(name = "quote", retry = @Retry(maxAttempts = 2, delay = "1ms"))
+        public void quote() {
+            if (TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("no quote", new IOException("the partner is unreachable"));
+            }
+        }
+
+        @HaTask(name = "order", delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 2, delay = "1ms"))
+        public void order() {
+            if (TaskContext.current().attempt() == 1) {
+                throw new IllegalStateException("no order");
             }
         }
 
@@ -147,6 +162,19 @@ class FailedWorkTest {
     }
 
     @Test
+    void theExceptionThatASuccessfulRetryDiscardsIsLoggedOnceOnEachNode(CapturedOutput output) {
+        Jobs jobs = node("n1").getBean(Jobs.class);
+        for (int i = 0; i < 4; i++) {
+            jobs.quote();
+        }
+        jobs.order();
+
+        assertThat(output).contains("Caused by: java.io.IOException: the partner is unreachable", "Jobs.quote(");
+        assertThat(lines(output, "WARN", "Task quote ")).hasSizeBetween(1, 2);
+        await().untilAsserted(() -> assertThat(output).containsOnlyOnce("Jobs.order("));
+    }
+
+    @Test
     void aFailedTaskAndAFailedScheduledRunAreLoggedOnceAndReportedUntilTheySucceed(CapturedOutput output) {
         TaskOperator operator = new TaskOperator(node("n1"));
         String id = tasks().prepare("mail", "bob").submit().id();
@@ -160,7 +188,9 @@ class FailedWorkTest {
         assertThat(lines(output, "WARN", "no mailbox bob")).hasSize(1);
         assertThat(lines(output, "ERROR", "no mailbox bob")).hasSize(1);
         assertThat(lines(output, "ERROR", "the books do not balance")).hasSize(1);
-        assertThat(output).containsOnlyOnce("Jobs.mail(").containsOnlyOnce("Jobs.yearly(");
+        assertThat(output)
+                .containsPattern(" ERROR .*no mailbox bob\\s+.*no mailbox bob\\s+at .*Jobs.mail\\(")
+                .containsOnlyOnce("Jobs.yearly(");
 
         broken = false;
         assertThat(order("retry", "id=" + id)).isEqualTo(200);

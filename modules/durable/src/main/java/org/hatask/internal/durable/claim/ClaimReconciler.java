@@ -267,7 +267,7 @@ final class ClaimReconciler {
                                 + "The task returns to the task store to run later",
                         record);
             }
-            FailureLog.logIfFailed(change.before(), change.after(), null);
+            FailureLog.logIfFailed(change.before(), change.after());
         }
     }
 }

@@ -41,6 +41,7 @@ import org.hatask.internal.execute.FailureText;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.execute.RetryLog;
 import org.hatask.internal.execute.Trace;
 import org.hatask.internal.execute.TransactionHook;
 import org.hatask.internal.supervision.EngineThreads;
@@ -73,6 +74,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
     private final InstantSource clock;
     private final CoordinatedRecords records;
     private final MissedRuns missedRuns;
+    private final RetryLog retryLog = new RetryLog(System::nanoTime);
     private final ScheduledExecutorService thread = new GuardedScheduler(1, EngineThreads.numbered("ha-schedules-"));
 
     /** The attempts of this node, until their outcome is stored or another node has taken over. */
@@ -398,12 +400,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
                     after.failure().error(),
                     thrown);
         } else if (after.run() != null && !(outcome instanceof Outcome.Snoozed)) {
-            log.warn(
-                    "The run of task {}, planned for {}, has not finished and continues at {}",
-                    task,
-                    planned,
-                    after.run().dueAt(),
-                    thrown);
+            String line = "The run of task " + task + ", planned for " + planned
+                    + ", has not finished and continues at " + after.run().dueAt();
+            retryLog.warn(log, line, task.name(), thrown);
         }
     }
 

@@ -30,6 +30,7 @@ import org.hatask.internal.durable.worker.ChangeWriter.WriteResult;
 import org.hatask.internal.durable.worker.OutcomeRules.StopReason;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RetryLog;
 import org.hatask.internal.execute.StoredContext;
 import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
@@ -73,6 +74,7 @@ public final class AttemptRunner {
     private final LongAdder supersededOutcomes = new LongAdder();
     private final FailuresAfterCommit failuresAfterCommit = new FailuresAfterCommit(Clock.systemUTC());
     private final AtomicReference<StopReason> stopReason = new AtomicReference<>(StopReason.NONE);
+    private final RetryLog retryLog = new RetryLog(System::nanoTime);
 
     /** The names of the tasks that have failed because this node is shutting down. This node does not claim these tasks again. */
     private final Set<String> failedByShutdown = ConcurrentHashMap.newKeySet();
@@ -353,7 +355,7 @@ public final class AttemptRunner {
         whenComplete(written, (result, error) -> {
             try {
                 if (result == WriteResult.WRITTEN) {
-                    FailureLog.logIfFailed(before, claimed.record(), thrown);
+                    FailureLog.logIfFailed(before, claimed.record(), thrown, retryLog);
                 } else if (error != null && thrown != null) {
                     FailureLog.logError("Task " + claimed + " failed, and its exception could not be stored", thrown);
                 }
@@ -486,7 +488,7 @@ public final class AttemptRunner {
                         : lost;
                 changeWriter.change(claimed, transition).whenComplete((result, error) -> {
                     if (result == WriteResult.WRITTEN) {
-                        FailureLog.logIfFailed(before, claimed.record(), null);
+                        FailureLog.logIfFailed(before, claimed.record());
                     } else if (error != null) {
                         log.warn("The loss of task {} could not be stored. Another node recovers it", claimed, error);
                     }

@@ -4,6 +4,7 @@ import org.hatask.TaskState;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.submit.FailureHandlers;
+import org.hatask.internal.execute.RetryLog;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,12 +19,17 @@ public final class FailureLog {
 
     private FailureLog() {}
 
+    /** Logs a change for which this node has no exception of the task's method. */
+    public static void logIfFailed(TaskRecord before, TaskRecord after) {
+        logIfFailed(before, after, null, new RetryLog(System::nanoTime));
+    }
+
     /**
      * Logs a final failure at ERROR, a failed attempt that will be retried at WARN, and nothing for other changes.
      *
      * @param thrown the exception of the task's method, or null
      */
-    public static void logIfFailed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown) {
+    static void logIfFailed(TaskRecord before, TaskRecord after, @Nullable Throwable thrown, RetryLog retryLog) {
         TaskFailure failure = after.failure();
         if (failure == null) {
             return;
@@ -37,13 +43,9 @@ public final class FailureLog {
                             + " and does not run again unless an operator retries it: " + error;
             logError(line, thrown);
         } else if (after.state() == TaskState.RETRY_WAIT && after.hasFailedAttemptOf(before)) {
-            log.warn(
-                    "Attempt {} of task {} {} failed and is retried at {}: {}",
-                    before.attempt(),
-                    before.task(),
-                    before.id(),
-                    after.dueAt(),
-                    error);
+            String line = "Attempt " + before.attempt() + " of task " + before.task() + " " + before.id()
+                    + " failed and is retried at " + after.dueAt() + ": " + error;
+            retryLog.warn(log, line, before.task(), thrown);
         }
     }
 

@@ -117,7 +117,7 @@ public final class Housekeeper {
                 task -> outdated.contains(task) ? Transitions.markExpired(task, store.now()) : task);
         expired.stream()
                 .limit(LOGGED_PER_ROUND)
-                .forEach(change -> FailureLog.logIfFailed(change.before(), change.after(), null));
+                .forEach(change -> FailureLog.logIfFailed(change.before(), change.after()));
         int failedCount = expired.size();
         if (failedCount > LOGGED_PER_ROUND) {
             log.error(

@@ -249,7 +249,7 @@ public final class TaskSupervisor implements ClusterListener {
                     task.id(),
                     String.valueOf(task.lastNode()),
                     change.after().state()));
-            FailureLog.logIfFailed(task, change.after(), null);
+            FailureLog.logIfFailed(task, change.after());
         }
         Map<String, Map<TaskState, Long>> byNode = events.stream()
                 .collect(Collectors.groupingBy(

@@ -2,13 +2,16 @@ package org.hatask.internal.durable.worker;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.NodeLoss;
 import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskFailure;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.execute.RetryLog;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -30,9 +33,36 @@ class FailureLogTest {
         TaskRecord failed =
                 Transitions.markFailed(running, now, new TaskFailure(TaskFailure.Kind.THREW, "no mailbox", null), null);
 
-        FailureLog.logIfFailed(running, failed, chain);
+        FailureLog.logIfFailed(running, failed, chain, new RetryLog(System::nanoTime));
 
         assertThat(output).containsOnlyOnce("Durable task mail t1 is FAILED");
+    }
+
+    @Test
+    void aRetryHasItsStackTraceOnceAMinuteForEachTaskNameAndClass(CapturedOutput output) {
+        AtomicLong nanos = new AtomicLong();
+        RetryLog retryLog = new RetryLog(nanos::get);
+
+        logRetry("mail", new IllegalStateException("first", new IOException("no route")), retryLog);
+        logRetry("mail", new IllegalStateException("repeated"), retryLog);
+        logRetry("mail", new IOException("other class"), retryLog);
+        logRetry("bill", new IllegalStateException("other name"), retryLog);
+        nanos.addAndGet(Duration.ofMinutes(1).toNanos());
+        logRetry("mail", new IllegalStateException("next minute"), retryLog);
+
+        assertThat(output)
+                .contains("Exception: first", "Caused by: java.io.IOException: no route", ": repeated")
+                .contains("Exception: other class", "Exception: other name", "Exception: next minute")
+                .doesNotContain("Exception: repeated");
+    }
+
+    private static void logRetry(String task, Exception thrown, RetryLog retryLog) {
+        Instant now = Instant.parse("2026-01-01T00:00:00Z");
+        TaskRecord running = TaskRecord.submitted("t1", task, "[]", now, "n1", null, Duration.ZERO, null, 3)
+                .claimedBy(new Lease("w.1", "n1"), now, 0, NodeLoss.RERUN);
+        TaskFailure failure = new TaskFailure(TaskFailure.Kind.THREW, thrown.getMessage(), null);
+        FailureLog.logIfFailed(
+                running, Transitions.markFailed(running, now, failure, Duration.ofSeconds(1)), thrown, retryLog);
     }
 
     private static final class WithoutTrace extends RuntimeException {
