@@ -279,6 +279,19 @@ class ConsoleTest {
     @Import(Printer.class)
     static class Printing {}
 
+    static class Sweeper {
+
+        @Scheduled(fixedDelay = 500)
+        @HaTask(name = "sweep")
+        public void sweep() {}
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableScheduling
+    @WithoutLogin
+    @Import(Sweeper.class)
+    static class Sweeping {}
+
     static class Payments {
 
         @HaTask(name = "charge", delivery = Delivery.DURABLE, onFailure = "refund")
@@ -1195,6 +1208,34 @@ class ConsoleTest {
 
     private static boolean isDrained(String node) {
         return nodes.bean("n1", ClusterParts.class).state().view().commands().isDrained(node);
+    }
+
+    @Test
+    void aPausedJobIsAConcernUntilAReleaseDropsItAndThenStaysInTheListAsEnded() throws Exception {
+        HaSchedules schedules =
+                nodes.start(Sweeping.class, "before", "ha.cluster=release").getBean(HaSchedules.class);
+        try {
+            assertThat(schedules.pause("sweep")).isTrue();
+            open("before", "schedules");
+            await().atMost(Duration.ofMinutes(2))
+                    .until(() -> browser.text("#concerns")
+                            .contains("Schedule sweep misses its times, because it is paused"));
+            picture("paused-job");
+        } finally {
+            nodes.stop("before");
+        }
+        nodes.start(Printing.class, "after", "ha.cluster=release");
+        try {
+            open("after", "schedules");
+            browser.awaitText("#schedules", "sweep", "ENDED");
+            awaitLevel("OK");
+            assertThat(browser.text("#schedules")).doesNotContain("Resume", "Run now");
+            judge("dropped-job");
+            browser.click("#schedules tbody th a");
+            browser.awaitText("#details", "no running node declares it");
+        } finally {
+            nodes.stop("after");
+        }
     }
 
     @Test

@@ -78,6 +78,13 @@ final class BacklogCheck implements Check {
 
     private static Finding stalledSchedule(StalledSchedule schedule) {
         String name = quote(schedule.id().isEmpty() ? schedule.task() : schedule.task() + " '" + schedule.id() + "'");
+        Subject subject = new Subject(schedule.task(), null, schedule.id(), null);
+        if (schedule.paused()) {
+            String text = "Schedule " + name + " misses its times, because it is paused";
+            String remedy = "Resume the schedule, or remove its @Scheduled";
+            return warning(Runbook.DURABLE_TASKS_PAUSED, null, text, schedule.since(), remedy)
+                    .about(subject);
+        }
         String error = schedule.error() == null ? "" : ": " + quote(schedule.error());
         return warning(
                         Runbook.SCHEDULE_STALLED,
@@ -91,7 +98,7 @@ final class BacklogCheck implements Check {
                                 ? "If other stored tasks fill the slots, give this task its own slots, or a higher priority than a"
                                         + " backlog. Otherwise check the logs of the nodes"
                                 : "Check the logs of the nodes and fix the cause. The schedule then continues by itself")
-                .about(new Subject(schedule.task(), null, schedule.id(), null));
+                .about(subject);
     }
 
     private static void checkWaitingTasks(DurableStatus durable, List<Finding> found) {

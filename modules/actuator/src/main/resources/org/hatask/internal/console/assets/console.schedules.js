@@ -27,7 +27,8 @@ export const scheduleView = {
     const isNamePaused = detail?.schedule.paused && (await read('/schedules', { limit: 1 })).pausedTasks.includes(name);
     return detail && { ...detail, isNamePaused };
   },
-  tools: ({ data, params }) => (data ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused), furtherCommands(data.schedule)]
+  tools: ({ data, params }) => (data && isDropped(data.schedule) ? Boolean(data.schedule.failedAt) && dismissCommand(data.schedule)
+    : data ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused), furtherCommands(data.schedule)]
     : data === null && !params.id && dismissCommand({ task: params.task })),
   render({ data, params, now }) {
     if (data === null) {
@@ -40,6 +41,11 @@ export const scheduleView = {
 
 function nameOf({ task, id }) {
   return id ? `${task}, ${id}` : task;
+}
+
+/** Returns whether no node declares this schedule of @Scheduled any more. */
+function isDropped({ id, ended }) {
+  return !id && ended;
 }
 
 /** Renders a link to each schedule. */
@@ -55,7 +61,7 @@ function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q
     figure('Runs', totals(schedule, now)),
     longCell('Recent runs', schedule.recentRuns.length > 0 ? strip(runsOf(schedule, now), now, 11, 24) : unknown(),
       schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error)),
-    actionCell(mainCommands(schedule, pausedTasks.includes(schedule.task)))));
+    actionCell(isDropped(schedule) ? [] : mainCommands(schedule, pausedTasks.includes(schedule.task)))));
   const filters = chips('Filter', [
     { text: 'All', href: url('schedules', { task: name, q }), current: !state },
     { text: 'Failed', href: url('schedules', { task: name, q, state: 'failed' }), current: Boolean(state) },
@@ -138,9 +144,9 @@ function timing({ cron, zone, rate, delay, period, first, start, end }) {
   return repetition + origin + (start ? ` from ${fullMoment(start)}` : '') + (end ? ` until ${fullMoment(end)}` : '');
 }
 
-function next({ paused, ended, state, dueAt, batches = {} }, now) {
+function next({ id, paused, ended, state, dueAt, batches = {} }, now) {
   if (ended && state === 'PENDING' && !dueAt) {
-    return badge('quiet', 'ENDED');
+    return [badge('quiet', 'ENDED'), !id && h('small', null, 'no running node declares it')];
   }
   const waits = Object.values(batches).some(batch => !batch.endedAt);
   return paused ? badge('warn', 'PAUSED') : state !== 'PENDING' ? stateBadge(state) : !dueAt ? unknown('never')

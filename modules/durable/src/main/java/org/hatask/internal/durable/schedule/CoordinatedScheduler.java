@@ -360,7 +360,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
             if (times != null
                     && (schedule.dueAt().isBefore(now.minus(failures == 0 ? Standstill.PATIENCE : PATIENCE_WITH_RETRY))
                             || StalledSchedules.keepsFailing(times, failures, schedule.owner() != null, now))) {
-                stalled.add(new StalledSchedule(task, "", times.next(), failures, null));
+                stalled.add(new StalledSchedule(task, "", times.next(), failures, null, false));
             }
         });
         return stalled;

@@ -52,6 +52,8 @@ final class DeclaredSchedules {
 
     private final CompletableFuture<Boolean> reconciled = new CompletableFuture<>();
 
+    private volatile List<Schedule.Identity> paused = List.of();
+
     private boolean hasRows;
     private long checksum;
     private Instant readAt = Instant.EPOCH;
@@ -82,6 +84,11 @@ final class DeclaredSchedules {
                     .completeOnTimeout(false, atMost.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         }
+    }
+
+    /** Returns the schedules that were paused in the last round, without reading the store. */
+    List<Schedule.Identity> paused() {
+        return paused;
     }
 
     /** Returns whether this node may submit the scheduled runs of the schedule. */
@@ -140,6 +147,10 @@ final class DeclaredSchedules {
         Map<String, Schedule> rows = new HashMap<>();
         store.declared().forEach(row -> rows.put(row.identity().task(), row));
         hasRows = !rows.isEmpty();
+        paused = rows.values().stream()
+                .filter(row -> row.isActive() && row.paused())
+                .map(Schedule::identity)
+                .toList();
         // Read after the rows, so that a node that has just added itself does not count as dead.
         liveNodes = tasks.workers().incarnations();
         if (!liveNodes.contains(node.self().incarnation())) {

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.hatask.internal.coordination.store.CoordinationStore;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -148,6 +149,7 @@ public final class ScheduleRuntime implements TaskFeature, WatchedSchedules {
 
     @Override
     public List<StalledSchedule> findStalled(StandstillDetector standstills) {
-        return stalled.find(standstills);
+        return Stream.concat(stalled.find(standstills).stream(), stalled.findPaused(declared.paused()).stream())
+                .toList();
     }
 }

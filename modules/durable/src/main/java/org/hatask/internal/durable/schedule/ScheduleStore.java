@@ -61,7 +61,7 @@ public interface ScheduleStore {
     /** Returns a checksum of the rows with an empty id, including the unreadable ones. Runs do not change the checksum. */
     long declaredChecksum();
 
-    /** Returns summaries of the active schedules of one task, or with null of all tasks. */
+    /** Returns summaries of the selected schedules of one task, or with null of all tasks. */
     List<Schedule> list(@Nullable String task, ScheduleQuery query);
 
     /**

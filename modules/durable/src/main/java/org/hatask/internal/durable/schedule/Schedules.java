@@ -297,7 +297,7 @@ public final class Schedules {
     }
 
     public Optional<HaSchedule> find(String task, String id) {
-        return view(task, id).map(ScheduleView::schedule);
+        return findActive(task, id).map(row -> view(row).schedule());
     }
 
     /** Returns how long the recent successful runs of the task's schedule took, if they needed only one attempt. */
@@ -311,13 +311,23 @@ public final class Schedules {
                 .toList();
     }
 
+    /** Finds a schedule for an operator, who also sees an ended schedule of {@code @Scheduled} while that can resume. */
     public Optional<ScheduleView> view(String task, String id) {
-        return findActive(task, id).map(this::view);
+        return store.find(new Schedule.Identity(task, id))
+                .filter(row ->
+                        row.endedAt() == null || (id.isEmpty() && !row.endedAt().isBefore(resumableSince())))
+                .map(this::view);
     }
 
-    /** Lists the schedules of one task, or with null of all tasks. */
+    private Instant resumableSince() {
+        return tasks.now().minus(DeclaredSchedules.RESUMABLE_FOR);
+    }
+
+    /** Lists the schedules that {@link #view(String, String)} finds, of one task, or with null of all tasks. */
     public SchedulePage list(@Nullable String task, ScheduleQuery query) {
-        List<Schedule> rows = store.list(task, query);
+        List<Schedule> rows = store.list(
+                task,
+                new ScheduleQuery(query.text(), query.onlyFailed(), query.after(), query.atMost(), resumableSince()));
         return new SchedulePage(
                 views(rows),
                 rows.size() < query.atMost() ? null : rows.get(rows.size() - 1).identity());
@@ -369,6 +379,7 @@ public final class Schedules {
             return view(schedule.afterRun(run, failed), runs, pausedTasks);
         }
         Instant dueAt = run != null ? run.view().dueAt() : schedule.dueAt();
+        boolean isDropped = schedule.identity().isDeclared() && !schedule.isActive();
         HaSchedule view = new ScheduleValue(
                 schedule.identity().task(),
                 schedule.identity().id(),
@@ -376,14 +387,14 @@ public final class Schedules {
                 schedule.declaredTimings(),
                 schedule.misfire(),
                 run == null ? TaskState.PENDING : run.state(),
-                unlessNever(schedule.timetable().next()),
+                isDropped ? null : unlessNever(schedule.timetable().next()),
                 unlessNever(dueAt),
                 lastRun(run, history),
                 history.recent().stream().map(RunHistory.PastRun::run).toList(),
                 failed == null ? null : failed.failedAt(),
                 history.totals(),
                 schedule.paused() || pausedTasks.contains(schedule.identity().task()),
-                schedule.timetable().hasEnded());
+                isDropped || schedule.timetable().hasEnded());
         List<String> ids = history.recent().stream().map(RunHistory.PastRun::id).toList();
         return new ScheduleView(
                 view,

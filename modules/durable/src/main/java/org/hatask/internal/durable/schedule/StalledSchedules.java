@@ -72,7 +72,12 @@ final class StalledSchedules {
                     byTask.putIfAbsent(
                             identity.task(),
                             new StalledSchedule(
-                                    identity.task(), identity.id(), times.next(), run.failures(), run.lastError()));
+                                    identity.task(),
+                                    identity.id(),
+                                    times.next(),
+                                    run.failures(),
+                                    run.lastError(),
+                                    false));
                 } else if (run.isDue(now) && !pausedNames.contains(run.task())) {
                     seen.put(identity, schedule.version());
                     isStalled = hasWaitedBefore(schedule)
@@ -82,11 +87,26 @@ final class StalledSchedules {
             }
             if (isStalled) {
                 byTask.putIfAbsent(
-                        identity.task(), new StalledSchedule(identity.task(), identity.id(), times.next(), 0, null));
+                        identity.task(),
+                        new StalledSchedule(identity.task(), identity.id(), times.next(), 0, null, false));
             }
         }
         versions = seen;
         return List.copyOf(byTask.values());
+    }
+
+    /** Returns those of the first page of these schedules that have missed a time because they are paused. */
+    List<StalledSchedule> findPaused(List<Schedule.Identity> candidates) {
+        if (candidates.isEmpty()) {
+            return List.of();
+        }
+        Instant now = store.now();
+        return store.schedules().findPage(candidates.stream().limit(PAGE_SIZE).toList()).stream()
+                .filter(row -> row.isActive() && row.paused() && !row.hasRun(Schedule.RunKind.PLANNED))
+                .filter(row -> MissedRuns.isLate(row.timetable().next(), now))
+                .map(row -> new StalledSchedule(
+                        row.identity().task(), "", row.timetable().next(), 0, null, true))
+                .toList();
     }
 
     private boolean hasWaitedBefore(Schedule schedule) {

@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
  * @param since the first scheduled time that has no finished run
  * @param failures how often the run for that time has failed; 0 if the run does not start
  * @param error the last error of that run, or null
+ * @param paused whether the cause is a pause of this schedule
  */
 public record StalledSchedule(
         String task,
         String id,
         Instant since,
         int failures,
-        @Nullable String error) {}
+        @Nullable String error,
+        boolean paused) {}

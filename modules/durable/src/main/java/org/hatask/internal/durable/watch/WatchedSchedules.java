@@ -10,6 +10,6 @@ public interface WatchedSchedules {
     /** Returns the durations of the earlier runs of this run's schedule; empty for a task without a schedule. */
     List<Duration> recentDurations(TaskRecord run);
 
-    /** Returns the schedules whose times pass without a run, at most one for each task. Only one thread may call this method. */
+    /** Returns the schedules whose times pass without a run, at most one for each task besides a paused one. Only one thread may call this method. */
     List<StalledSchedule> findStalled(StandstillDetector standstills);
 }

@@ -79,7 +79,7 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
                       COALESCE(encryption_key, CONCAT_WS('/', arguments, task_key)))
             """)));
 
-    private static final String ACTIVE_AFTER_KEY = "ended_at IS NULL AND (id > :id OR task > :task)";
+    private static final String ACTIVE_OR_RESUMABLE = "(ended_at IS NULL OR (id = '' AND ended_at >= :endedSince))";
 
     private static final Sql CONTAINS_TEXT = new Sql(d -> """
             (POSITION(LOWER(:text) IN LOWER(task)) > 0 OR POSITION(LOWER(:text) IN LOWER(%s)) > 0)
@@ -254,7 +254,8 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
     @Override
     public List<Schedule> list(@Nullable String task, ScheduleQuery query) {
         TaskDialect dialect = connections.dialect();
-        String filter = ACTIVE_AFTER_KEY
+        String filter = (query.endedSince() == null ? "ended_at IS NULL" : ACTIVE_OR_RESUMABLE)
+                + " AND (id > :id OR task > :task)"
                 + (query.text().isEmpty() ? "" : " AND " + CONTAINS_TEXT.in(dialect))
                 + (query.onlyFailed() ? " AND " + HAS_FAILED : "");
         String conditions = " AND id >= :id AND " + dialect.filter(filter);
@@ -270,6 +271,9 @@ record ScheduleTable(TaskStoreConnections connections, ApplicationTransaction tr
         values.putAll(Map.of("text", query.text(), "atMost", query.atMost()));
         if (task != null) {
             values.put("name", task);
+        }
+        if (query.endedSince() != null) {
+            values.put("endedSince", query.endedSince());
         }
         return select(sql, values, false);
     }

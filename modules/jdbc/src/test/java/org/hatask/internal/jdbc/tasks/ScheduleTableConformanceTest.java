@@ -188,6 +188,34 @@ public abstract class ScheduleTableConformanceTest {
         assertThat(schedules.list(null, new ScheduleQuery("", true, null, 10))).isEmpty();
     }
 
+    @Test
+    void aListCanIncludeTheDeclaredSchedulesThatHaveEndedRecently() {
+        ScheduleStore schedules = store().schedules();
+        Schedule model = schedule("", NOW);
+        for (String id : List.of("", "removed")) {
+            schedules.insert(new Schedule(
+                    new Schedule.Identity("mail", id),
+                    0,
+                    NOW,
+                    NOW,
+                    false,
+                    model.timetable(),
+                    null,
+                    model.misfire(),
+                    model.template(),
+                    model.declarations(),
+                    null,
+                    model.history()));
+        }
+
+        assertThat(schedules.list(null, new ScheduleQuery("", false, null, 10, NOW)))
+                .map(Schedule::identity)
+                .containsExactly(model.identity());
+        assertThat(schedules.list("mail", new ScheduleQuery("", false, null, 10, NOW.plusMillis(1))))
+                .isEmpty();
+        assertThat(schedules.list(null, new ScheduleQuery("", false, null, 10))).isEmpty();
+    }
+
     private static List<Schedule.Identity> readPages(ScheduleStore schedules, String text, String task) {
         List<Schedule.Identity> identities = new ArrayList<>();
         List<Schedule> page;

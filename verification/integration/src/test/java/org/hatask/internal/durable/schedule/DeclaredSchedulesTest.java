@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.HaSchedule;
 import org.hatask.HaTask;
@@ -27,6 +28,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.durable.watch.StalledSchedule;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
@@ -348,6 +350,46 @@ class DeclaredSchedulesTest {
 
         assertThat(returned.schedules.find("a", "").orElseThrow().paused()).isTrue();
         assertThat(runs).isEmpty();
+    }
+
+    @Test
+    void aPausedScheduleIsReportedFromItsFirstMissedTimeUntilItIsResumedOrDropped() {
+        TestScheduler declaring = start("1", "two");
+        TestScheduler without = start("2");
+        Supplier<List<StalledSchedule>> reported =
+                () -> new StalledSchedules(store).findPaused(without.declared.paused());
+        declaring.schedules.pause("a", "", true);
+        pass(1);
+        assertThat(reported.get()).isEmpty();
+
+        pass(2);
+        assertThat(reported.get()).containsExactly(new StalledSchedule("a", "", START.plusSeconds(90), 0, null, true));
+        declaring.schedules.pause("a", "", false);
+        assertThat(reported.get()).isEmpty();
+
+        declaring.schedules.pause("a", "", true);
+        assertThat(reported.get()).hasSize(1);
+        stop(declaring);
+        assertThat(reported.get()).isEmpty();
+    }
+
+    @Test
+    void anOperatorSeesADroppedScheduleAsEndedWhileItCanResume() {
+        TestScheduler declaring = start("1", "two");
+        declaring.schedules.pause("a", "", true); // A pause keeps the row for ever.
+        Schedules schedules = start("2").schedules;
+        ScheduleQuery all = new ScheduleQuery("", false, null, 10);
+        stop(declaring);
+
+        Schedules.ScheduleView view = schedules.view("a", "").orElseThrow();
+        assertThat(view.schedule().ended()).isTrue();
+        assertThat(view.schedule().dueAt()).isNull();
+        assertThat(schedules.list(null, all).views()).containsExactly(view);
+
+        database.now = database.now.plus(DeclaredSchedules.RESUMABLE_FOR);
+        pass(1);
+        assertThat(schedules.view("a", "")).isEmpty();
+        assertThat(schedules.list(null, all).views()).isEmpty();
     }
 
     @Test
