@@ -26,6 +26,7 @@ public final class TaskStatistics {
     private final LongAdder calls = new LongAdder();
     private final LongAdder failures = new LongAdder();
     private final LongAdder retries = new LongAdder();
+    private final LongAdder micros = new LongAdder();
     private final RecentDurations recentDurations = new RecentDurations(MAX_DURATIONS);
 
     /** Why each blocked call is waiting for a node, by the future that ends the wait. */
@@ -47,6 +48,7 @@ public final class TaskStatistics {
             RateWindow next = new RateWindow(now, calls.sum());
             windows = new RateWindows(rateWindows == null ? next : rateWindows.current(), next);
         }
+        micros.add(tookNanos / 1000);
         calls.increment();
         if (failed) {
             failures.increment();
@@ -68,12 +70,12 @@ public final class TaskStatistics {
         return obstaclesByWait.size();
     }
 
-    /** The numbers of finished calls and of their retries, since the start of this node. */
-    public record Totals(long succeeded, long failed, long retries) {}
+    /** The numbers of finished calls and of their retries, and the sum of their durations, since the start of this node. */
+    public record Totals(long succeeded, long failed, long retries, long micros) {}
 
     Totals totals() {
         long failed = failures.sum();
-        return new Totals(calls.sum() - failed, failed, retries.sum());
+        return new Totals(calls.sum() - failed, failed, retries.sum(), micros.sum());
     }
 
     Snapshot snapshot(long now) {

@@ -652,7 +652,8 @@ class ConsoleTest {
             browser.click("#concerns a");
             browser.awaitText("#errors tbody tr:nth-child(1)", "order # is locked", "IllegalStateException", "8");
             browser.awaitText("#errors tbody tr:nth-child(2)", "the mailbox for order # is full", "IOException", "4");
-            browser.awaitText("#activity", "Succeeded 28", "Failed 12", "12 retries after an error", "Backlog");
+            browser.awaitText(
+                    "#activity", "Succeeded 28", "Failed 12", "12 retries after an error", "Backlog", "Mean duration");
             assertThat(browser.text("#calls")).isEmpty();
             assertThat(browser.text("#declaration")).contains("at least once", "1 of 1");
             assertThat(browser.evaluate("document.activeElement.id").asText()).isEqualTo("title");
@@ -718,6 +719,7 @@ class ConsoleTest {
             browser.awaitText("#by-id", id);
             search("a&b #1/ü");
             browser.awaitText("#by-key", id);
+            browser.awaitText("#view", "were not searched", "ha.console.show-values=true");
             judgeFully("search");
             search("nothing");
             browser.awaitText("#view", "Nothing matches", "ha.console.show-values=true");
@@ -900,6 +902,12 @@ class ConsoleTest {
             judge("full-slots");
             browser.goTo("#/tasks/task?id=" + ids.get(2));
             browser.awaitText("#details", "the slots are full");
+
+            browser.goTo("#/tasks?task=print&state=FAILED,PARKED");
+            browser.awaitText("#retries", "Errors of waiting retries", ids.get(0));
+            judge("retries");
+            browser.click("#retries tbody th a");
+            browser.awaitText("#durable", "error: ", ids.get(0));
         } finally {
             nodes.bean("printing", Printer.class).finish();
             nodes.stop("printing");

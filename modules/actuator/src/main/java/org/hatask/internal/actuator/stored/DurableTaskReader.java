@@ -139,7 +139,7 @@ public record DurableTaskReader(
 
     /** Returns an {@link ErrorReport}. */
     public @Nullable Object errors(FilterParameters parameters) {
-        TaskFilter filter = parameters.toFilter(FilterParameters.FAILED, null, /* defaultUnresolved= */ false);
+        TaskFilter filter = parameters.toFilter(FilterParameters.WITH_ERROR, null, /* defaultUnresolved= */ false);
         TaskQuery.Position after = parameters.position();
         return read(
                 manager,

@@ -18,7 +18,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The failed tasks of one search, grouped by their error.
+ * The failed tasks and the waiting retries of one search, grouped by their error.
  *
  * @param groups the {@value #MAX_GROUPS} largest groups, the largest first
  * @param types the number of tasks by the type of their group, including the groups that are left out

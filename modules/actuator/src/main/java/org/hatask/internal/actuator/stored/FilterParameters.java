@@ -33,6 +33,7 @@ public record FilterParameters(
         @Nullable String after) {
 
     static final Set<TaskState> FAILED = EnumSet.of(TaskState.FAILED, TaskState.PARKED);
+    static final Set<TaskState> WITH_ERROR = EnumSet.of(TaskState.FAILED, TaskState.PARKED, TaskState.RETRY_WAIT);
 
     private static final Set<TaskState> WAITING = EnumSet.of(TaskState.PENDING, TaskState.RETRY_WAIT);
     private static final Set<TaskState> UNRESOLVED =

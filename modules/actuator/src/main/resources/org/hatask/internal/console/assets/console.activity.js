@@ -1,9 +1,9 @@
-// Loads and draws the last hour of tasks: throughput, failures and backlog, with one bar for each minute.
+// Loads and draws the last hour of tasks: throughput, failures, backlog and durations, with one bar for each minute.
 
 import { read } from './console.actuator.js';
 import { h, s } from './console.dom.js';
 import { percent } from './console.parts.js';
-import { counted, moment, number, plural, sum } from './console.text.js';
+import { counted, duration, moment, number, plural, sum } from './console.text.js';
 
 /** A read covers the figures of all nodes for an hour, so the page repeats it only at this interval. */
 const MAX_AGE = 10_000;
@@ -21,8 +21,8 @@ export async function loadActivity(name) {
   return cached.activity;
 }
 
-/** Renders the three charts for the sum of all names in the activity. They start at the first minute with work. */
-export function charts(activity, now) {
+/** Renders the charts for the sum of all names in the activity, and the durations of the given name. They start at the first minute with work. */
+export function charts(activity, now, name) {
   const hour = ['succeeded', 'failed', 'retried', 'backlog'].map(series =>
     Array.from({ length: MINUTES }, (_, minute) => sum(Object.values(activity.tasks).map(task => task[series][minute]))));
   const firstBusy = hour[0].findIndex((_, minute) => hour.some(values => values[minute] > 0));
@@ -30,16 +30,18 @@ export function charts(activity, now) {
   const [succeeded, failed, retried, backlog] = hour.map(values => values.slice(first));
   const start = `${MINUTES - first} min ago${activity.cutOff ? ', incomplete' : ''}`;
   const peak = values => `peak ${number(Math.max(...values))}/min`;
-  const chart = (title, total, detail, values, tone) => h('figure', { 'data-key': title },
+  const chart = (title, total, detail, values, tone, format = number) => h('figure', { 'data-key': title },
     h('figcaption', null, h('b', null, `${title} ${total}`), h('span', null, detail)),
-    bars(values, tone, 56, minute => `${moment(Date.parse(activity.from) + (first + minute) * MINUTE, now)}: ${number(values[minute])}`),
+    bars(values, tone, 56, minute => `${moment(Date.parse(activity.from) + (first + minute) * MINUTE, now)}: ${format(values[minute])}`),
     h('div', { class: 'axis' }, h('span', null, start), h('span', null, 'now')));
   const due = count => counted([count], activity.countCap);
+  const means = name && activity.tasks[name]?.meanMicros?.slice(first).map(micros => micros / 1000);
   return h('div', { class: 'charts', 'data-key': 'charts' },
     chart('Succeeded', number(sum(succeeded)), peak(succeeded), succeeded, 'ok'),
     chart('Failed', number(sum(failed)), `${plural(sum(retried), 'retry', 'retries')} after an error`, failed, 'bad'),
     // The current minute may have no sample yet, so the caption shows only the peak.
-    chart('Backlog', '', `peak ${due(Math.max(...backlog))} due`, backlog, 'quiet'));
+    chart('Backlog', '', `peak ${due(Math.max(...backlog))} due`, backlog, 'quiet'),
+    means && chart('Mean duration', '', `peak ${duration(Math.max(...means))}`, means, 'quiet', duration));
 }
 
 /** Renders the throughput of one name for a table cell. */

@@ -51,8 +51,12 @@ function results(report, params, { byId, byKey, byText, scheduled, batch }, now)
       taskTable(byKey.tasks, now)),
     byText && textMatches(byText, params, now),
   ].filter(Boolean);
-  return sections.length > 0 ? sections : empty('Nothing matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.',
-    !showsValues && ' To search the arguments and errors of tasks, set ha.console.show-values=true.');
+  const notSearched = !showsValues ? 'The arguments and errors of tasks were not searched. To search them, set ha.console.show-values=true.'
+    : text.length > MAX_LENGTH && `The arguments and errors of tasks were not searched, because the text has more than ${MAX_LENGTH} characters.`;
+  return [
+    sections.length > 0 ? sections : empty('Nothing matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.'),
+    notSearched && empty(notSearched),
+  ];
 }
 
 function textMatches({ tasks, searched, next }, { q, task, state, after }, now) {

@@ -21,6 +21,7 @@ const ERRORS_SHOWN = 3;
 const FAILURE_CAP = 1000;
 
 export const WAITING = 'PENDING,RETRY_WAIT';
+const RETRYING = 'RETRY_WAIT';
 const RUNNING = 'RUNNING';
 export const FAILED = 'FAILED,PARKED';
 const UNFINISHED = `${WAITING},${RUNNING},PARKED`;
@@ -37,13 +38,14 @@ export const tasksView = {
     return !durable ? {} : {
       durable,
       errors: hasOnlyFailures(filter) && await read('/errors', filter),
+      retries: showsRetries(params, durable) && await read('/errors', { task: filter.task, key: filter.key, error: filter.error, state: RETRYING }),
       activity: (params.task ? !params.error : !isFiltered(params)) && await loadActivity(params.task),
       limits: !isFiltered(params) && await read('/limits'),
     };
   },
   tools: ({ params: { task: name }, data }) => name && data?.durable && nameTools(name, data.durable),
   render({ report, params, data, now }) {
-    const { durable, errors, activity, limits: limited } = data ?? {};
+    const { durable, errors, retries, activity, limits: limited } = data ?? {};
     const isIndex = !isFiltered(params);
     const declared = report.tasks.filter(task => isIndex || task.task === params.task);
     // The figures of a stored task come from the task store. Only a scheduled method can also be called directly.
@@ -54,10 +56,11 @@ export const tasksView = {
     // The list belongs on the first screen. Only the errors precede the list, because they filter it.
     const sections = [
       errors?.groups?.length > 0 && errorGroups(errors, params, now),
-      hasList && list(durable, errors, params, now),
+      retries?.groups?.length > 0 && errorGroups(retries, { task: params.task, key: params.key, state: RETRYING }, now, true),
+      hasList && list(durable, [errors, retries].flatMap(found => found?.groups ?? []), params, now),
       durable && fullSlots(durable, params.task),
       isIndex && durable && names(durable, stored, activity),
-      params.task && activity && section({ id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' }, charts(activity, now)),
+      params.task && activity && section({ id: 'activity', title: 'Last hour', note: 'on all nodes, per minute' }, charts(activity, now, params.task)),
       !isIndex && durable && stored.length > 0 && declaration(stored[0], report.members),
       (called.length > 0 || (isIndex && declared.length === 0)) && calls(report, called, isIndex),
       limited?.limits?.length > 0 && limits(limited.limits, limited.countCap),
@@ -81,6 +84,13 @@ function filterOf({ task, state, key, error, unresolved, failedFrom, failedBefor
 
 function hasOnlyFailures(filter) {
   return common(filter.state, FAILED) === filter.state || hasPeriod(filter);
+}
+
+/** A list of failures also shows the errors of waiting retries, because these tasks fail only after their last attempt. */
+function showsRetries(params, durable) {
+  const filter = filterOf(params);
+  return isFiltered(params) && !hasPeriod(params) && (hasOnlyFailures(filter) || common(filter.state, RETRYING) !== '')
+    && countOf(durable, RETRYING, params.task) !== '0';
 }
 
 /** Returns the states that are in both comma-separated lists. */
@@ -146,26 +156,27 @@ function fullSlots({ waitingForSlots }, name) {
 
 // ---- Errors
 
-function errorGroups({ groups, types, omitted, next }, params, now) {
+function errorGroups({ groups, types, omitted, next }, params, now, areRetries) {
   const urlOf = error => url('tasks', { ...params, error, after: null });
   const count = value => number(value) + (next ? '+' : '');
   const rows = groups.map(group => h('tr', { 'data-key': group.id },
     rowHeader(link(urlOf(group.id), group.pattern || group.type), h('small', { class: 'id' }, group.type)),
-    figure('Tasks', failed(count(group.count)), group.unresolved < group.count && h('small', null, `${number(group.count - group.unresolved)} dismissed`)),
+    figure('Tasks', failed(count(group.count)), !areRetries && group.unresolved < group.count && h('small', null, `${number(group.count - group.unresolved)} dismissed`)),
     cell('First', moment(group.first, now)),
     cell('Last', moment(group.last, now)),
     longCell('Latest task', link(taskUrl(group.examples[0].id), group.examples[0].id))));
-  return section({ id: 'errors', title: 'Errors', note: next ? 'of the newest failed tasks; older tasks are not counted' : 'Failed tasks with the same kind of error' },
-    folded('Errors', ['Error', '#Tasks', 'First', 'Last', 'Latest task'], rows, ERRORS_SHOWN),
+  const [id, title, kind] = areRetries ? ['retries', 'Errors of waiting retries', 'Waiting'] : ['errors', 'Errors', 'Failed'];
+  return section({ id, title, note: next ? `of the newest ${kind.toLowerCase()} tasks; older tasks are not counted` : `${kind} tasks with the same kind of error` },
+    folded(title, ['Error', '#Tasks', 'First', 'Last', 'Latest task'], rows, ERRORS_SHOWN),
     omitted > 0 && [
       h('p', { class: 'empty' }, `${plural(omitted, 'further task has', 'further tasks have')} rarer errors. Select them by the type of the error:`),
-      chips('Types of errors', Object.entries(types).map(([type, tasks]) => ({ text: type, href: urlOf(type), count: count(tasks) }))),
+      chips(`Types of ${title.toLowerCase()}`, Object.entries(types).map(([type, tasks]) => ({ text: type, href: urlOf(type), count: count(tasks) }))),
     ]);
 }
 
 // ---- List
 
-function list(durable, errors, params, now) {
+function list(durable, groups, params, now) {
   const { task: name, key, after } = params;
   const { state: current } = filterOf(params);
   const choices = [['Open or failed', OPEN_OR_FAILED], ...Object.entries(COLUMNS), ['All', ALL]].map(([text, state]) => ({
@@ -173,7 +184,7 @@ function list(durable, errors, params, now) {
     // The store counts only by name and state.
     count: !key && !params.error && !params.unresolved && !hasPeriod(params) && countOf(durable, state, name),
   }));
-  const conditions = conditionsOf(params, errors, now);
+  const conditions = conditionsOf(params, groups, now);
   const hasTasks = durable.tasks.length > 0 || Boolean(durable.next);
   const tools = h('div', { class: 'tools' }, hasTasks && isFiltered(params) && !hasPeriod(params) && bulkCommands(params, conditions));
   const note = hasPeriod(params) ? 'Only unresolved failures, the latest first' : 'The newest first';
@@ -203,8 +214,8 @@ function periodForm(params) {
 }
 
 /** Returns the parameter and the description of each condition besides name and state. */
-function conditionsOf({ key, error, unresolved, failedFrom, failedBefore }, errors, now) {
-  const group = errors?.groups?.find(({ id }) => id === error);
+function conditionsOf({ key, error, unresolved, failedFrom, failedBefore }, groups, now) {
+  const group = groups.find(({ id }) => id === error);
   return [
     key && ['key', `key: ${key}`],
     error && ['error', `error: ${group ? group.pattern || group.type : error}`],

@@ -40,8 +40,10 @@ public record ActivityHistory(Instant from, Map<String, Series> tasks, int count
      * @param failed the tasks that have failed permanently or were parked
      * @param retried the failed attempts that another attempt follows
      * @param backlog the highest number of due tasks that the master has counted
+     * @param meanMicros the mean duration of the attempts that have succeeded or failed. For a direct call, this includes its waits
      */
-    public record Series(List<Long> succeeded, List<Long> failed, List<Long> retried, List<Long> backlog) {}
+    public record Series(
+            List<Long> succeeded, List<Long> failed, List<Long> retried, List<Long> backlog, List<Long> meanMicros) {}
 
     static Instant firstMinute(Instant now) {
         return now.truncatedTo(ChronoUnit.MINUTES).minus(MINUTES - 1, ChronoUnit.MINUTES);
@@ -66,7 +68,8 @@ public record ActivityHistory(Instant from, Map<String, Series> tasks, int count
                         series(byMinute, Figures::succeeded),
                         series(byMinute, Figures::failed),
                         series(byMinute, Figures::retried),
-                        series(byMinute, Figures::backlog))));
+                        series(byMinute, Figures::backlog),
+                        series(byMinute, Figures::meanMicros))));
         return new ActivityHistory(from, tasks, TaskCounts.CAP, records.size() >= MAX_RECORDS);
     }
 

@@ -36,16 +36,25 @@ public final class ActivityRecorder {
 
     static final Duration SAVE_INTERVAL = Duration.ofSeconds(2);
 
-    /** The figures of one task name. {@link ActivityHistory.Series} describes them. The component names are keys of the stored JSON. */
+    /**
+     * The figures of one task name. {@link ActivityHistory.Series} describes them. The component names are keys of the stored JSON.
+     *
+     * @param micros the sum of the durations of the counted attempts
+     */
     @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-    public record Figures(long succeeded, long failed, long retried, long backlog) {
+    public record Figures(long succeeded, long failed, long retried, long backlog, long micros) {
 
         Figures plus(Figures other) {
             return new Figures(
                     succeeded + other.succeeded,
                     failed + other.failed,
                     retried + other.retried,
-                    Math.max(backlog, other.backlog));
+                    Math.max(backlog, other.backlog),
+                    micros + other.micros);
+        }
+
+        long meanMicros() {
+            return micros / Math.max(1, succeeded + failed + retried);
         }
     }
 
@@ -83,20 +92,23 @@ public final class ActivityRecorder {
         TaskRecord before = change.before();
         TaskRecord after = change.after();
         TaskAttempt last = after.lastAttempt();
+        long micros = before.state() == TaskState.RUNNING && last != null && last.endedAt() != null
+                ? Math.max(0, Duration.between(last.startedAt(), last.endedAt()).toMillis()) * 1000
+                : 0;
         if (FailureHandlers.isNewFailure(before, after)) {
-            count(after.task(), new Figures(0, 1, 0, 0));
+            count(after.task(), new Figures(0, 1, 0, 0, micros));
         } else if (after.hasFailedAttemptOf(before)) {
-            count(after.task(), new Figures(0, 0, 1, 0));
+            count(after.task(), new Figures(0, 0, 1, 0, micros));
         } else if (before.state() == TaskState.RUNNING
                 && last != null
                 && last.number() == before.attempt()
                 && last.end() == TaskAttempt.End.SUCCEEDED) {
-            count(after.task(), new Figures(1, 0, 0, 0));
+            count(after.task(), new Figures(1, 0, 0, 0, micros));
         }
     }
 
     public void countBacklog(Map<String, Long> dueCounts) {
-        dueCounts.forEach((task, due) -> count(task, new Figures(0, 0, 0, due)));
+        dueCounts.forEach((task, due) -> count(task, new Figures(0, 0, 0, due, 0)));
     }
 
     private void count(String task, Figures figures) {
@@ -120,7 +132,7 @@ public final class ActivityRecorder {
     private void collect() {
         Map<String, TaskStatistics.Totals> calls = directCalls.get();
         calls.forEach((task, now) -> {
-            TaskStatistics.Totals before = countedCalls.getOrDefault(task, new TaskStatistics.Totals(0, 0, 0));
+            TaskStatistics.Totals before = countedCalls.getOrDefault(task, new TaskStatistics.Totals(0, 0, 0, 0));
             if (!now.equals(before)) {
                 count(
                         task,
@@ -128,7 +140,8 @@ public final class ActivityRecorder {
                                 now.succeeded() - before.succeeded(),
                                 now.failed() - before.failed(),
                                 now.retries() - before.retries(),
-                                0));
+                                0,
+                                now.micros() - before.micros()));
             }
         });
         countedCalls = calls;

@@ -3,15 +3,21 @@ package org.hatask.internal.durable.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatException;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
+import org.hatask.NodeLoss;
 import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.FlakyStore;
 import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.model.ActivityRecord;
+import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskChange;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.durable.model.Transitions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -39,7 +45,7 @@ class ActivityRecorderTest {
 
         recorder.countBacklog(Map.of("mail", 7L));
         recorder.flush();
-        calls.put("mail", new TaskStatistics.Totals(3, 0, 0));
+        calls.put("mail", new TaskStatistics.Totals(3, 0, 0, 0));
         recorder.tick();
 
         network.set(FlakyStore.NetworkState.CONNECTED);
@@ -53,8 +59,21 @@ class ActivityRecorderTest {
     }
 
     @Test
+    void theDurationOfAMinuteIsTheMeanOfTheAttemptsOnAllNodes() {
+        Instant start = store.now().minusSeconds(12);
+        TaskRecord running = TaskRecord.submitted("t1", "mail", "[]", start, "n1", null, Duration.ZERO, null, 1)
+                .claimedBy(new Lease("w.1", "n1"), start, 0, NodeLoss.RERUN);
+        recorder.countChange(new TaskChange(running, Transitions.markSucceeded(running, store.now(), "null")));
+        recorder.flush();
+        new ActivityRecorder(store, () -> Map.of("mail", new TaskStatistics.Totals(1, 1, 1, 4_000_000)), nanos::get)
+                .flush();
+
+        assertThat(history().meanMicros()).endsWith(0L, 4_000_000L);
+    }
+
+    @Test
     void aWriteWhoseResponseIsLostCountsOnceAndCorruptRecordsAreLeftOut() {
-        calls.put("mail", new TaskStatistics.Totals(3, 2, 1));
+        calls.put("mail", new TaskStatistics.Totals(3, 2, 1, 0));
         network.set(FlakyStore.NetworkState.RESPONSES_LOST, "saveActivity"::equals);
         assertThatException().isThrownBy(recorder::tick);
         network.set(FlakyStore.NetworkState.CONNECTED);
