@@ -490,7 +490,7 @@ abstract class BoundedWorkConformanceTest {
         measure(
                 "schedules",
                 300,
-                store -> assertThat(store.schedules().list(null, new ScheduleQuery("", false, null, 50, store.now())))
+                store -> assertThat(store.schedules().list(null, new ScheduleQuery("", false, null, 50, Instant.EPOCH)))
                         .hasSize(50));
         measure(
                 "due schedules",
