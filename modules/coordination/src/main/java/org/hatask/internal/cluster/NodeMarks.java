@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param backingOff whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
  * @param masterTasks the problems of {@code MASTER} tasks on the node, by task name. Only the status uses them
  * @param succeeding the {@code ANY} tasks that have succeeded on the node since another member was marked as failing them
+ * @param work the evidence against tasks, which is none against the node
  */
 public record NodeMarks(
         boolean starting,
@@ -26,7 +27,8 @@ public record NodeMarks(
         @Nullable String handOver,
         boolean backingOff,
         Map<String, MasterTaskProblem> masterTasks,
-        List<String> succeeding) {
+        List<String> succeeding,
+        WorkMarks work) {
 
     /**
      * The problem of one {@code MASTER} task.
@@ -47,6 +49,28 @@ public record NodeMarks(
         masterTasks =
                 masterTasks == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(masterTasks)));
         succeeding = succeeding == null ? List.of() : List.copyOf(new TreeSet<>(succeeding));
+        work = work == null ? WorkMarks.NONE : work;
+    }
+
+    /** Creates marks without evidence against tasks. */
+    public NodeMarks(
+            boolean starting,
+            @Nullable String unfit,
+            Map<String, String> failing,
+            @Nullable String handOver,
+            boolean backingOff,
+            Map<String, MasterTaskProblem> masterTasks,
+            List<String> succeeding) {
+        this(starting, unfit, failing, handOver, backingOff, masterTasks, succeeding, WorkMarks.NONE);
+    }
+
+    public NodeMarks withWork(WorkMarks newWork) {
+        return new NodeMarks(starting, unfit, failing, handOver, backingOff, masterTasks, succeeding, newWork);
+    }
+
+    /** Returns whether the node is marked as failing for this task, or for all tasks. */
+    public boolean fails(String task) {
+        return failing.containsKey(task) || failing.containsKey(ALL_TASKS);
     }
 
     /** Returns whether the node is only the last resort for all tasks. */

@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -17,6 +19,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.StopState.StopCause;
 import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.LogThrottle;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,12 +28,16 @@ public final class RunningAttempts {
 
     private static final Logger log = LoggerFactory.getLogger(RunningAttempts.class);
 
+    private static final Comparator<RunningAttempt> OLDEST_FIRST =
+            (a, b) -> Long.signum(a.acceptedNanos() - b.acceptedNanos());
+
     private final Set<RunningAttempt> runningAttempts = ConcurrentHashMap.newKeySet();
 
     /** The same attempts by task id, so that cancelling a large fan-out needs no scan for each call. The lists are immutable. */
     private final Map<String, List<RunningAttempt>> attemptsById = new ConcurrentHashMap<>();
 
     private final LogThrottle<String> stackThrottle = new LogThrottle<>(Duration.ofSeconds(10));
+    private final LogThrottle<String> reportThrottle = new LogThrottle<>(Duration.ofMinutes(10));
     private final LongSupplier nanoTime;
 
     RunningAttempts(LongSupplier nanoTime) {
@@ -182,6 +189,45 @@ public final class RunningAttempts {
                         epoch));
     }
 
+    // --- reports
+
+    /** Returns the sorted names of the tasks whose method still runs this long after a stop, and logs where the oldest thread of each is. */
+    public List<String> reportIgnoredStops(Duration atLeast) {
+        Map<String, RunningAttempt> oldest = new TreeMap<>();
+        runningAttempts.stream()
+                .filter(attempt ->
+                        attempt.stopState().hasStarted() && attempt.stopState().wasStoppedBefore(atLeast))
+                .forEach(attempt -> oldest.merge(attempt.task(), attempt, BinaryOperator.minBy(OLDEST_FIRST)));
+        oldest.values()
+                .forEach(attempt -> logStack(
+                        attempt, "ignores its interrupt, and keeps its slot. End its wait, or restart the node"));
+        return List.copyOf(oldest.keySet());
+    }
+
+    /**
+     * Logs where the thread of a long run is. Does nothing if the run is not on this node.
+     *
+     * @param taskId null for the oldest attempt of the task
+     */
+    public void reportLongRun(String task, @Nullable String taskId) {
+        runningAttempts.stream()
+                .filter(attempt -> attempt.task().equals(task)
+                        && (taskId == null || attempt.taskId().equals(taskId)))
+                .min(OLDEST_FIRST)
+                .ifPresent(attempt ->
+                        logStack(attempt, "takes unusually long. If that is normal, set the task's slowAfter"));
+    }
+
+    private void logStack(RunningAttempt attempt, String problem) {
+        if (reportThrottle.allows(attempt.task() + " " + problem, attempt.taskId(), nanoTime.getAsLong())) {
+            log.warn(
+                    "Task {} {}{}",
+                    attempt.details(),
+                    problem,
+                    attempt.stopState().describeStack());
+        }
+    }
+
     // --- queries
 
     /** Returns the attempts whose method still runs at least this long after its timeout. */
@@ -250,8 +296,7 @@ public final class RunningAttempts {
 
     /** Returns at most this number of the oldest running and queued attempts, oldest first. */
     public List<AttemptSummary> oldest(int limit) {
-        Queue<RunningAttempt> youngestFirst =
-                new PriorityQueue<>((a, b) -> Long.signum(b.acceptedNanos() - a.acceptedNanos()));
+        Queue<RunningAttempt> youngestFirst = new PriorityQueue<>(OLDEST_FIRST.reversed());
         for (RunningAttempt runningAttempt : runningAttempts) {
             youngestFirst.add(runningAttempt);
             if (youngestFirst.size() > limit) {

@@ -146,7 +146,12 @@ final class StopState {
 
     /** Returns whether the attempt was stopped at least {@code grace} ago, so that further waiting is pointless. */
     synchronized boolean ignoresStop(Duration grace) {
-        return stopCause != null && !stoppedEarly && nanoTime.getAsLong() - stoppedNanos >= grace.toNanos();
+        return !stoppedEarly && wasStoppedBefore(grace);
+    }
+
+    /** Returns whether the attempt was stopped at least this long ago, for any cause. */
+    synchronized boolean wasStoppedBefore(Duration time) {
+        return stopCause != null && nanoTime.getAsLong() - stoppedNanos >= time.toNanos();
     }
 
     synchronized @Nullable StopCause cause() {

@@ -10,6 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -93,6 +94,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
     private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
+    private volatile BiConsumer<Attempt, Outcome> outcomeListener = (attempt, outcome) -> {};
     private volatile boolean paused;
 
     /**
@@ -404,6 +406,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
             runListener.finished(attempt, reported, tookNanos);
         }
+        outcomeListener.accept(attempt, reported);
         attempts.finish(runningAttempt, outcome);
     }
 
@@ -459,6 +462,11 @@ public final class TaskExecutor implements AutoCloseable {
 
     public void reportRunsTo(RunListener listener) {
         runListener = listener;
+    }
+
+    /** Sets a listener that, unlike the {@link RunListener}, also gets the failures of attempts that have finished a step. */
+    public void reportOutcomesTo(BiConsumer<Attempt, Outcome> listener) {
+        outcomeListener = listener;
     }
 
     /** Returns the admission check for {@code MASTER} tasks, which is initially closed. */

@@ -40,7 +40,7 @@ public final class MasterTaskWatch {
     private static final Duration RECENT_FOR = Duration.ofMinutes(1);
 
     /** Failed calls stay in the status so long that the concern of a rare task does not end between two calls. */
-    private static final Duration REPORTED_FOR = Duration.ofHours(1);
+    static final Duration REPORTED_FOR = Duration.ofHours(1);
 
     /** Keeps the member record small. */
     private static final int MAX_TASKS = 20;
@@ -167,7 +167,7 @@ public final class MasterTaskWatch {
     }
 
     /** Returns whether the application declares the exception as its answer to a bad request. */
-    private static boolean isRejectedRequest(TaskDefinition task, Throwable error) {
+    static boolean isRejectedRequest(TaskDefinition task, Throwable error) {
         return task.retry().noRetryFor().stream().anyMatch(type -> type.isInstance(error))
                 || (SPRING_WEB_PRESENT && ClientErrors.includes(error));
     }

@@ -2,10 +2,12 @@ package org.hatask.internal.node;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.hatask.OffRole;
 import org.hatask.Role;
@@ -14,9 +16,11 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.WorkMarks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.OwnMarks;
+import org.hatask.internal.health.ThrowingTasks;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.supervision.IdleSleep;
@@ -39,11 +43,15 @@ public final class MarkPublisher {
     /** A longer startup is reported as a problem, because a runner may never return. */
     private static final Duration LONG_STARTUP = Duration.ofMinutes(2);
 
+    /** An attempt that runs so long after its stop is not just cleaning up. */
+    private static final Duration LONG_STOP = Duration.ofSeconds(30);
+
     private final Engine engine;
     private final Verdict verdict;
     private final ConfigurableApplicationContext context;
     private final ApplicationFitness fitness;
     private final OwnMarks marks;
+    private final ThrowingTasks throwingTasks = new ThrowingTasks(InstantSource.system());
     private final IdleSleep idleSleep;
     private final List<Consumer<List<VisibleMark>>> listeners = new ArrayList<>();
     private final Map<String, List<VisibleMark>> findingsByIncarnation = new LinkedHashMap<>();
@@ -51,6 +59,8 @@ public final class MarkPublisher {
     private boolean started;
     private long nextWriteAt = System.nanoTime();
     private long nextRefreshAt = nextWriteAt;
+    private long nextWorkCheckAt = nextWriteAt;
+    private WorkMarks ownWork = WorkMarks.NONE;
     private List<VisibleMark> findings = List.of();
 
     MarkPublisher(
@@ -60,6 +70,8 @@ public final class MarkPublisher {
         this.context = context;
         this.idleSleep = idleSleep;
         marks = new OwnMarks(verdict, masterTasks);
+        engine.executor()
+                .reportOutcomesTo((attempt, outcome) -> throwingTasks.recordRun(attempt, outcome, System.nanoTime()));
         healthEvents = new HealthEvents(verdict.breakers(), engine.cluster().events());
         fitness = new ApplicationFitness(context, this::tick, idleSleep);
         context.addApplicationListener(fitness);
@@ -81,6 +93,14 @@ public final class MarkPublisher {
     synchronized void tick() {
         ClusterView view = engine.cluster().state().view();
         long now = System.nanoTime();
+        // A standalone node publishes no marks, but its status needs these too.
+        if (now - nextWorkCheckAt >= 0) {
+            nextWorkCheckAt = now + WRITE_PAUSE.toNanos();
+            ownWork = throwingTasks.next(
+                    view.otherMembers().map(node -> node.marks().work()).toList(),
+                    engine.executor().attempts().reportIgnoredStops(LONG_STOP),
+                    now);
+        }
         boolean isActive = started && !context.isClosed();
         if (isActive && view.self().state() != NodeState.DRAINING) {
             updateOwnMarks(view, now);
@@ -96,14 +116,15 @@ public final class MarkPublisher {
         String stuck = engine.watchdog().state().unfit();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
-                view,
-                engine.tasks().all(),
-                engine.executor().attempts().openMasterAttempts(),
-                fitness.isStarting(),
-                stuck != null ? stuck : fitness.problem(now),
-                now);
+                        view,
+                        engine.tasks().all(),
+                        engine.executor().attempts().openMasterAttempts(),
+                        fitness.isStarting(),
+                        stuck != null ? stuck : fitness.problem(now),
+                        now)
+                .withWork(ownWork);
         engine.executor().drains().setHangingTasks(marks.tasksToHandOver());
-        if (!before.equals(NodeMarks.NONE) || !after.equals(NodeMarks.NONE)) {
+        if (!after.equals(before) || !after.equals(NodeMarks.NONE.withWork(ownWork))) {
             idleSleep.wake(); // Time alone can change a mark, and a write may have to wait.
         }
         boolean startingHasChanged = before.starting() != after.starting();
@@ -120,6 +141,15 @@ public final class MarkPublisher {
             refreshFindings();
         }
         return findings;
+    }
+
+    /** Returns the evidence against tasks of this node and of all other members, by node id. */
+    public synchronized Map<String, WorkMarks> work() {
+        ClusterView view = engine.cluster().state().view();
+        Map<String, WorkMarks> work = new TreeMap<>();
+        view.otherMembers().forEach(node -> work.put(node.id(), node.marks().work()));
+        work.put(view.self().id(), ownWork);
+        return work;
     }
 
     /** Passes the findings on this node to the listener, now and after each change. The listener must not block. */

@@ -210,6 +210,50 @@ class GeneratedDetectionTest {
         assertThat(fixture.changes).isEmpty();
     }
 
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aTaskThatThrowsOnAllNodesIsFoundAndNeitherBadInputNorABrokenNode(long seed) {
+        startHealthyMix(seed);
+        ThrowingSimulation cluster = new ThrowingSimulation(ids().size());
+        double badInput = oneOf(List.of(0.01, 0.2, 0.5));
+        String brokenNode = oneOf(ids());
+        Load broken = oneOf(mix);
+
+        runThrowing(cluster, 600, (load, node) -> badInput);
+        runThrowing(
+                cluster,
+                300,
+                (load, node) -> node.equals(brokenNode) && load.nodes().size() > 1 ? 1 : badInput);
+        assertThat(cluster.everReported).as("%s", mix).isEmpty();
+
+        runThrowing(cluster, 120, (load, node) -> load.equals(broken) ? 1 : badInput);
+        assertThat(cluster.reported())
+                .as("%s", mix)
+                .containsExactly(broken.task().name());
+
+        runThrowing(cluster, 30, (load, node) -> 0);
+        assertThat(cluster.reported()).as("%s", mix).isEmpty();
+    }
+
+    /** @param chance returns the probability that a call of a load throws on a node */
+    private void runThrowing(ThrowingSimulation cluster, int seconds, ToDoubleBiFunction<Load, String> chance) {
+        for (int second = 0; second < seconds; second++) {
+            for (Load load : mix) {
+                for (String node : load.nodes()) {
+                    for (int left = (int) (load.callsPerSecondAndNode() + random.nextDouble()); left > 0; left--) {
+                        boolean throwsNow = random.nextDouble() < chance.applyAsDouble(load, node);
+                        cluster.run(
+                                ids().indexOf(node),
+                                load.task(),
+                                1,
+                                throwsNow ? ThrowingSimulation.THREW : HealthFixture.SUCCEEDED);
+                    }
+                }
+            }
+            cluster.pass(1);
+        }
+    }
+
     private SlotSimulation withSlots(long seed, List<String> methods) {
         random = new Random(new Random(seed).nextLong());
         fixture = new HealthFixture(2 + random.nextInt(3));

@@ -26,7 +26,10 @@ import org.hatask.internal.supervision.IdleSleep;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests the detection of stuck tasks on the executing node, with a real executor. */
 @Timeout(30)
@@ -118,6 +121,37 @@ class StuckTaskWatchdogTest {
     private void passSeconds(long seconds) {
         nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
         watchdog.tick();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void aTaskThatIgnoresItsCancellationIsReportedWithItsStackAndLeavesItsNodeFit(CapturedOutput output) {
+        Duration patience = Duration.ofSeconds(30);
+        CompletableFuture<Outcome> outcome = begin("stubborn");
+        executor.attempts().cancel("stubborn-1", 1, "cancelled");
+
+        passSeconds(29);
+        assertThat(executor.attempts().reportIgnoredStops(patience)).isEmpty();
+        passSeconds(1);
+        assertThat(executor.attempts().reportIgnoredStops(patience)).containsExactly("bean.stubborn");
+        executor.attempts().reportIgnoredStops(patience);
+        assertThat(output.getAll()).containsOnlyOnce("ignores its interrupt").contains("SampleTasks.stubborn(");
+        assertThat(watchdog.state().unfit()).isNull();
+
+        desk.leave.countDown();
+        assertThat(outcome).succeedsWithin(PATIENCE);
+        await().until(() -> executor.attempts().reportIgnoredStops(patience).isEmpty());
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void onlyTheNodeOfALongRunLogsItsStack(CapturedOutput output) {
+        begin("obedient");
+
+        executor.attempts().reportLongRun("bean.obedient", "elsewhere");
+        executor.attempts().reportLongRun("bean.obedient", "obedient-1");
+
+        assertThat(output.getAll()).containsOnlyOnce("takes unusually long").contains("SampleTasks.obedient(");
     }
 
     @Test

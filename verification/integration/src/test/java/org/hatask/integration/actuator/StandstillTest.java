@@ -71,6 +71,19 @@ class StandstillTest {
             failUntilRepaired();
             return CompletableFuture.completedFuture(null);
         }
+
+        @HaTask
+        public CompletableFuture<Void> price() {
+            failUntilRepaired();
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @HaTask
+        public CompletableFuture<Void> export() {
+            started.add("export");
+            repaired.join(); // Ignores interrupts.
+            return CompletableFuture.completedFuture(null);
+        }
     }
 
     @Component("jobs")
@@ -238,6 +251,29 @@ class StandstillTest {
 
         repair();
         desk.book().join();
+        awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
+    }
+
+    @Test
+    @Proof
+    void aTaskThatThrowsEverywhereAndACallThatIgnoresItsCancellationAreReportedUntilTheyEnd() {
+        startTwoNodes();
+        Desk desk = cluster.node("n2").bean(Desk.class);
+        for (int i = 0; i < 10; i++) {
+            desk.price().exceptionally(error -> null).join();
+        }
+        CompletableFuture<Void> export = desk.export();
+        await().atMost(GENEROUS).until(() -> started.contains("export"));
+        export.cancel(true);
+
+        awaitStatusOfBothNodes(status -> {
+            assertConcern(status, "desk.price keeps failing with java.lang.IllegalStateException wherever it runs");
+            assertConcern(status, "still runs task desk.export");
+            assertThat(status.concerns()).hasSize(2);
+        });
+
+        repair();
+        desk.price().join();
         awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
     }
 

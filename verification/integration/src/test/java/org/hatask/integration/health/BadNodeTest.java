@@ -326,8 +326,10 @@ class BadNodeTest {
         }
 
         assertThat(FAILURES).hasSizeLessThan(600);
+        // After a minute, the status blames the task.
         await().during(Duration.ofSeconds(1))
-                .until(() -> report().status().concerns().isEmpty());
+                .until(() -> report().status().concerns().stream()
+                        .allMatch(concern -> concern.runbook().equals("task-failing")));
     }
 
     @Test

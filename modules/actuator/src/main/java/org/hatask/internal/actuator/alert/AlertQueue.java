@@ -13,6 +13,7 @@ import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.WorkMarks;
 
 /**
  * Decides which alerts this node sends, by comparing the status with the alerts that the chat has accepted. An alert that was not accepted
@@ -107,6 +108,13 @@ final class AlertQueue {
                 case NODE_UNREACHABLE, NODE_SICK -> member.isPresent() || finding.node() == null;
                 case MASTER_TASK_FAILING ->
                     !mayHaveExpired && member.filter(this::hasWithdrawnProblem).isPresent();
+                case TASK_FAILING ->
+                    !mayHaveExpired
+                            && WorkMarks.throwingEverywhere(members.stream()
+                                            .map(node -> node.marks().work())
+                                            .toList())
+                                    .stream()
+                                    .noneMatch(entry -> entry.task().equals(finding.task()));
                 case TASKS_NOT_SCHEDULED -> !members.stream().allMatch(Node::schedulingOff);
                 case TASKS_FAILED ->
                     !status.has(other ->

@@ -222,6 +222,7 @@ public final class HaReporter {
                 new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings),
                 engine.components().standbyStatus(),
                 FailingMasterTask.findAll(view, engine.tasks()),
+                engine.marks().work(),
                 componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),

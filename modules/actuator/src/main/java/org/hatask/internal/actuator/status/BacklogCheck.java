@@ -122,7 +122,7 @@ final class BacklogCheck implements Check {
                             "has been running task " + run.task() + (run.id() == null ? "" : " (" + run.id() + ")")
                                     + " for unusually long",
                             run.startedAt().plus(run.expected()),
-                            "Check its progress or take a thread dump. "
+                            "Check its progress. The node's log shows where the thread is. "
                                     + (run.id() == null ? "Restart the node" : "Cancel it")
                                     + " if it hangs; set slowAfter if the time is normal")
                     .about(Subject.ofTask(run.task(), run.id())));

@@ -22,6 +22,7 @@ public final class StatusEvaluator {
             new RoleCheck(),
             new BacklogCheck(),
             new FailureCheck(),
+            new WorkCheck(),
             new NodeCheck(),
             new ComponentCheck(),
             new SetupCheck());

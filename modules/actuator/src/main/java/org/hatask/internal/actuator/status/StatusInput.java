@@ -14,6 +14,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.RoleRule;
+import org.hatask.internal.cluster.WorkMarks;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.link.LinkProblem;
 import org.hatask.internal.masteronly.StandbyStatus;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * @param masterless the current period without a master, or null
  * @param manualElection whether an operator chooses the master
  * @param masterTasks the problems of {@code MASTER} tasks on their current masters
+ * @param work the evidence against tasks, by node id
  * @param components the {@code @MasterOnly} beans by node id. Their state is unknown on the nodes that were not polled
  * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
  * @param storedRoles the roles of the application's durable and scheduled tasks
@@ -55,6 +57,7 @@ public record StatusInput(
         HaReport.FailureDetectionInfo failureDetection,
         @Nullable StandbyStatus standby,
         List<FailingMasterTask> masterTasks,
+        Map<String, WorkMarks> work,
         Map<String, List<NodeStatistics.ComponentOnNode>> components,
         Set<Role> roles,
         Set<Role> storedRoles,

@@ -22,6 +22,7 @@ import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.WorkMarks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -228,6 +229,7 @@ class AlertQueueTest {
     @CsvSource({
         "NODE_GONE, GENERAL, n3, 3600",
         "MASTER_TASK_FAILING, GENERAL, n2, 3600",
+        "TASK_FAILING, GENERAL, , 3600",
         "STORE_WENT_BACK, GENERAL, , 3600",
         "FAILED_AFTER_COMMIT, GENERAL, , 3600",
         "LONG_RUN, OVERDUE, , 60",
@@ -272,6 +274,27 @@ class AlertQueueTest {
         assertThat(during(60)).as("a restart").isEmpty();
         members = List.of(N2, master);
         assertThat(during(60)).containsExactly("180 ended mail");
+    }
+
+    @Test
+    void aThrowingTaskIsResolvedByASuccessAndNotByAConcernThatHidesIt() {
+        var throwing =
+                new WorkMarks.Throwing("mail", "fails", Instant.EPOCH, List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9), true);
+        members =
+                List.of(N2.withMarks(NodeMarks.NONE.withWork(new WorkMarks(List.of(throwing), List.of(), List.of()))));
+        during(
+                60,
+                finding(
+                        Runbook.TASK_FAILING,
+                        Cause.GENERAL,
+                        null,
+                        Subject.ofTask("mail", null),
+                        Severity.WARNING,
+                        "mail"));
+
+        assertThat(during(60)).isEmpty();
+        members = List.of(N2);
+        assertThat(during(60)).containsExactly("120 ended mail");
     }
 
     @Test

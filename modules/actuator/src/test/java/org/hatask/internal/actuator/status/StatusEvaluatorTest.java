@@ -24,7 +24,9 @@ import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
+import org.hatask.internal.cluster.WorkMarks;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.watch.DurableStatus;
@@ -78,6 +80,7 @@ class StatusEvaluatorTest {
 
     private Map<String, Integer> leads = Map.of();
     private List<FailingMasterTask> masterTasks = List.of();
+    private Map<String, WorkMarks> work = Map.of();
     private MissingLabels missingLabels = MissingLabels.NONE;
     private Set<Role> storedRoles = Set.of();
     private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
@@ -103,6 +106,7 @@ class StatusEvaluatorTest {
                 failureDetection,
                 null,
                 masterTasks,
+                work,
                 components,
                 Set.of(Role.MASTER, Role.ANY),
                 storedRoles,
@@ -466,6 +470,24 @@ class StatusEvaluatorTest {
                         "n9 left the cluster unexpectedly",
                         "Task desk.price is overdue on several nodes: n2, n3",
                         "Too many nodes are sick to exclude them, so all nodes receive tasks");
+    }
+
+    @Test
+    void aTaskThatThrowsEverywhereBlamesNoNodeAndGetsNoSecondConcern() {
+        var throwing = new WorkMarks.Throwing(
+                "mail", "keeps failing with X", NOON, List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9), true);
+        work = Map.of("n1", new WorkMarks(List.of(throwing), List.of(), List.of("export")));
+
+        assertThat(texts(evaluate(member("n1", "a", "UP", HEALTHY)), Severity.WARNING))
+                .containsExactly(
+                        "Task mail keeps failing with X wherever it runs",
+                        "n1 still runs task export, although it was interrupted");
+
+        masterTasks = List.of(new FailingMasterTask(
+                "n1", "mail", TaskCategory.MASTER, new NodeMarks.MasterTaskProblem("fails", false)));
+        assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
+                .map(HaReport.Concern::runbook)
+                .containsExactly("master-task-failing", "task-not-stopping");
     }
 
     @Test

@@ -325,7 +325,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
         }
     }
 
-    /** Returns the attempts on any member that take unusually long, without reading the store. */
+    /** Returns the attempts on any member that take unusually long, without reading the store. Logs the stacks of those on this node. */
     public List<LongRunDetector.LongRun> longRuns() {
         List<LongRunDetector.LongRun> found = new ArrayList<>();
         for (TaskDefinition task : tasks) {
@@ -338,6 +338,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
                     task, List.of(), Stream.ofNullable(longestRuns.get(task)).toList());
             // The due time of a running attempt is its start.
             if (run.dueAt().plus(expected).isBefore(clock.instant())) {
+                dependencies.executor().attempts().reportLongRun(task.name(), null);
                 dependencies.cluster().view().members().stream()
                         .filter(node -> node.incarnation().equals(run.owner()))
                         .forEach(node -> found.add(

@@ -18,6 +18,7 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.Job;
 import org.hatask.internal.durable.worker.TaskFeature;
 import org.hatask.internal.durable.worker.TaskStoreMonitor;
+import org.hatask.internal.execute.RunningAttempts;
 
 /** Owns the detectors of this node, runs their {@linkplain Job jobs}, and combines their results into the status. Thread-safe. */
 public final class WorkWatch implements TaskFeature {
@@ -30,6 +31,7 @@ public final class WorkWatch implements TaskFeature {
     private final WatchedSchedules schedules;
     private final Supplier<ClaimLoop> claimLoop;
     private final BackgroundJobs jobs;
+    private final RunningAttempts attempts;
     private final BacklogMonitor backlog;
     private final LongRunDetector longRuns;
     private final StandstillDetector standstills;
@@ -58,6 +60,7 @@ public final class WorkWatch implements TaskFeature {
         this.jobs = jobs;
         TaskRegistry registry = dependencies.registry().get();
         ClusterState cluster = dependencies.cluster();
+        attempts = dependencies.executor().attempts();
         backlog = new BacklogMonitor(store, dependencies, activity);
         longRuns = new LongRunDetector(store, registry, schedules::recentDurations);
         standstills = new StandstillDetector(store, registry, cluster::view, dependencies.verdict(), limits);
@@ -72,7 +75,7 @@ public final class WorkWatch implements TaskFeature {
         jobs.start(Job.COUNT_BLOCKED_TASKS, this::checkBacklog);
         jobs.start(Job.FIND_STALLED_SCHEDULES, () -> stalledSchedules = schedules.findStalled(standstills));
         jobs.start(Job.FIND_WORKERS_THAT_ARE_NOT_MEMBERS, nonMembers::refresh);
-        jobs.start(Job.DETECT_LONG_RUNS, longRuns::check);
+        jobs.start(Job.DETECT_LONG_RUNS, this::checkLongRuns);
     }
 
     /** Returns the results of the last checks, without reading the store. */
@@ -107,6 +110,11 @@ public final class WorkWatch implements TaskFeature {
     /** Reads the unresolved failures again. */
     public void refreshFailures() {
         failures.refresh(store, limits.orderedNames());
+    }
+
+    private void checkLongRuns() {
+        longRuns.check();
+        longRuns.longRuns().forEach(run -> attempts.reportLongRun(run.task(), run.id()));
     }
 
     private void checkBacklog() {

@@ -89,13 +89,15 @@ record StatusPromises(History history, List<Wait> waits, List<Violation> violati
         }
     }
 
-    /** Without further tasks, the mark of a failing node can last for many minutes. */
+    /** Without further tasks, the mark of a failing node can last for many minutes, and the report of a failing task for an hour. */
     private boolean awaitsATrial(Sample.Concern concern) {
+        boolean isAboutTask = concern.runbook().equals("task-failing");
         Map<Declaration, Attempt> latest = new HashMap<>();
         history.attempts().stream()
-                .filter(attempt -> attempt.node().equals(concern.node()))
+                .filter(attempt -> isAboutTask || attempt.node().equals(concern.node()))
                 .forEach(attempt -> latest.put(history.declaration(attempt), attempt));
-        return concern.isMark() && latest.values().stream().anyMatch(attempt -> !attempt.endedWith(Kind.RETURNED));
+        return (isAboutTask || concern.isMark())
+                && latest.values().stream().anyMatch(attempt -> !attempt.endedWith(Kind.RETURNED));
     }
 
     private void add(String promise, Sample sample) {

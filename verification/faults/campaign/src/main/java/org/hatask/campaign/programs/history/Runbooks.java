@@ -13,8 +13,15 @@ public final class Runbooks {
     public static final Set<String> AVOIDED_NODE = Set.of("node-sick", "node-unreachable", "node-drained");
 
     /** Programs that fail, hang or fill the slots, and clients that pause a task, can cause these concerns without any fault. */
-    public static final Set<String> CAUSED_BY_PROGRAMS =
-            Set.of("tasks-failed", "key-halted", "durable-tasks-paused", "long-run", "node-sick", "node-overloaded");
+    public static final Set<String> CAUSED_BY_PROGRAMS = Set.of(
+            "tasks-failed",
+            "key-halted",
+            "durable-tasks-paused",
+            "long-run",
+            "task-failing",
+            "task-not-stopping",
+            "node-sick",
+            "node-overloaded");
 
     /** No program and no fault gives a reason for these concerns. */
     public static final Set<String> WITHOUT_CAUSE = Set.of(
