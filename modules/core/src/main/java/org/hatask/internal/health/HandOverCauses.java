@@ -10,7 +10,6 @@ import java.util.Set;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.jspecify.annotations.Nullable;
@@ -111,14 +110,9 @@ final class HandOverCauses {
         Map<String, Long> before = markSeenAt.getOrDefault(task.name(), Map.of());
         Map<String, Long> current = new HashMap<>();
         marked.stream()
-                .filter(node -> hasPublishedMark(node, task))
+                .filter(node -> node.marks().fails(task.name()))
                 .forEach(node -> current.put(node.incarnation(), before.getOrDefault(node.incarnation(), now)));
         markSeenAt.put(task.name(), current);
         return current.values();
-    }
-
-    private static boolean hasPublishedMark(Node node, TaskDefinition task) {
-        Map<String, String> failing = node.marks().failing();
-        return failing.containsKey(task.name()) || failing.containsKey(NodeMarks.ALL_TASKS);
     }
 }

@@ -67,6 +67,12 @@ final class HangingTasks {
         return taken.compareTo(PATIENCE) >= 0;
     }
 
+    /** Returns whether the task has succeeded so recently that none of its calls is late. */
+    boolean hasRecentSuccess(String task, long now) {
+        Successes successes = successesByTask.get(task);
+        return successes != null && now - successes.lastAt <= PATIENCE.toNanos();
+    }
+
     /** Returns whether a node hangs whose slots have all been taken for this time without a success, while the task succeeds elsewhere. */
     boolean hangsOnOneNode(String task, Duration withoutSuccess, long now) {
         Successes successes = successesByTask.get(task);

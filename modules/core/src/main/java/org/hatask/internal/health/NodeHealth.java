@@ -348,7 +348,7 @@ public final class NodeHealth implements NodeHealthGate {
             OptionalDouble best = EligibleNodes.all(view.get(), task)
                     .filter(other -> !other.isSameProcessAs(breaker.node())
                             && task.placement().role() != Role.MASTER)
-                    .filter(NodeHealth.this::takesWork)
+                    .filter(other -> takesWork(other, task))
                     .mapToDouble(other -> breaker(other).times(task.name()).highMean(now))
                     .filter(mean -> !Double.isNaN(mean))
                     .min();
@@ -389,7 +389,8 @@ public final class NodeHealth implements NodeHealthGate {
         lastReports = latest;
         checkCalls(latest, now);
         latest.values().forEach(report -> checkSlots(report, now));
-        updateAttribution(findHangingCalls(now), latest.values(), now);
+        attribution.forgetHangs(task -> hangingTasks.hasRecentSuccess(task, now));
+        updateAttribution(findHangingCalls(now), List.of(), latest.values(), now);
         breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
@@ -492,11 +493,13 @@ public final class NodeHealth implements NodeHealthGate {
     private boolean hasNodeWithRoom(TaskDefinition task, Map<String, HealthReport> latest) {
         return task.placement().takesAnyNode()
                 && EligibleNodes.all(view.get(), task)
-                        .anyMatch(node -> takesWork(node) && !isOverloaded(node, task, latest));
+                        .anyMatch(node -> takesWork(node, task) && !isOverloaded(node, task, latest));
     }
 
-    private boolean takesWork(Node node) {
-        return condition(node).status() == BreakerStatus.UP && !node.marks().avoidsWork();
+    private boolean takesWork(Node node, TaskDefinition task) {
+        return condition(node).status() == BreakerStatus.UP
+                && !node.marks().avoidsWork()
+                && !node.marks().fails(task.name());
     }
 
     private void syncMembers() {
@@ -527,16 +530,17 @@ public final class NodeHealth implements NodeHealthGate {
         return new NodeBreaker(node, circuitBreaker, settings, nanoTime);
     }
 
-    private void updateAttribution(List<OverdueTask> observed, Collection<HealthReport> latest, long now) {
-        List<OverdueTask> all = new ArrayList<>(observed);
+    private void updateAttribution(
+            List<OverdueTask> hanging, List<OverdueTask> timedOut, Collection<HealthReport> latest, long now) {
+        List<OverdueTask> all = new ArrayList<>(timedOut);
         latest.forEach(report -> all.addAll(report.overdue()));
-        attribution.update(all, now).forEach(listener::sickTaskDetected);
+        attribution.update(hanging, all, now).forEach(listener::sickTaskDetected);
         sickTasks = attribution.sickTasks();
     }
 
     /** Quarantines the node, unless the task is the cause. Long calls are too rare to fill the window of a circuit breaker. */
     private synchronized void onLongCallTimeout(NodeBreaker breaker, OverdueTask overdue) {
-        updateAttribution(List.of(overdue), reports.get(), nanoTime.getAsLong());
+        updateAttribution(List.of(), List.of(overdue), reports.get(), nanoTime.getAsLong());
         if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
             breaker.quarantine(
                     "task " + overdue.task() + " (" + overdue.taskId() + ") has not finished within its timeout");

@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +43,7 @@ final class OverdueTaskAttribution {
         private final Map<String, Long> starts = new HashMap<>();
 
         private long lastSeen;
+        private boolean hasTimedOut;
         private @Nullable SickTask sick;
 
         OverdueHistory(String responsibleNode) {
@@ -71,7 +74,9 @@ final class OverdueTaskAttribution {
     }
 
     /** Records all tasks that are overdue now, and returns the tasks that are newly sick or overdue on a further node. */
-    List<SickTask> update(List<OverdueTask> overdue, long now) {
+    List<SickTask> update(List<OverdueTask> hanging, List<OverdueTask> timedOut, long now) {
+        List<OverdueTask> overdue =
+                Stream.concat(hanging.stream(), timedOut.stream()).toList();
         List<SickTask> found = new ArrayList<>();
         for (OverdueTask entry : overdue) {
             OverdueHistory history =
@@ -83,6 +88,8 @@ final class OverdueTaskAttribution {
             }
         }
         histories.forEach((task, history) -> {
+            history.hasTimedOut |=
+                    timedOut.stream().anyMatch(entry -> entry.task().equals(task));
             history.starts
                     .keySet()
                     .removeIf(node -> overdue.stream()
@@ -100,6 +107,11 @@ final class OverdueTaskAttribution {
         });
         histories.values().removeIf(history -> now - history.lastSeen > retention.toNanos());
         return found;
+    }
+
+    /** Forgets the tasks that have only hung, and succeed again. A success does not refute a timeout of another call. */
+    void forgetHangs(Predicate<String> succeeds) {
+        histories.entrySet().removeIf(entry -> !entry.getValue().hasTimedOut && succeeds.test(entry.getKey()));
     }
 
     /** Returns whether the given node is responsible for the task being overdue there. */

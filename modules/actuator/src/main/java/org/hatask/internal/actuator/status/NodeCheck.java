@@ -143,7 +143,7 @@ final class NodeCheck implements Check {
                             null,
                             "Task " + task.task() + " is overdue on several nodes: " + String.join(", ", task.nodes()),
                             task.since(),
-                            "Check the services and locks that the task waits for")
+                            "Check the services and locks that the task waits for. If the duration is normal, raise its timeout or slowAfter")
                     .causedBy(Cause.OVERDUE)
                     .about(Subject.ofTask(task.task(), null)));
         }
