@@ -15,6 +15,7 @@ import javax.sql.DataSource;
 import org.hatask.Delivery;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
+import org.hatask.HaTasks;
 import org.hatask.Retry;
 import org.hatask.Role;
 import org.hatask.Timing;
@@ -34,7 +35,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Profile;
@@ -94,6 +98,11 @@ class StandstillTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void idle() {}
+
+        @HaTask(delivery = Delivery.DURABLE, slowAfter = "1s")
+        public void archive() {
+            repaired.join(); // Ignores interrupts.
+        }
 
         @Scheduled(fixedRate = 1000)
         @HaTask
@@ -275,6 +284,28 @@ class StandstillTest {
         repair();
         desk.price().join();
         awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
+    }
+
+    @Test
+    @Proof
+    @ExtendWith(OutputCaptureExtension.class)
+    void aStandaloneNodeLogsWhereALongRunIsAndReportsThatItIgnoresItsCancellation(CapturedOutput output) {
+        cluster.add("n1", "ha.standalone=true", "ha.task-store.type=jdbc", "spring.profiles.active=durable");
+        HaTasks tasks = cluster.node("n1").bean(HaTasks.class);
+        HaEndpoint endpoint = cluster.node("n1").bean(HaEndpoint.class);
+        String id = tasks.prepare("jobs.archive").submit().id();
+        await().atMost(GENEROUS)
+                .untilAsserted(() -> assertThat(output.getAll()).contains("takes unusually long", "Jobs.archive("));
+
+        tasks.cancel(id);
+
+        await().atMost(GENEROUS)
+                .untilAsserted(() -> assertThat(endpoint.report().status().concerns())
+                        .map(HaReport.Concern::text)
+                        .contains("still runs task jobs.archive, although it was interrupted"));
+        repair();
+        await().atMost(GENEROUS)
+                .until(() -> endpoint.report().status().concerns().isEmpty());
     }
 
     @Test
