@@ -102,11 +102,18 @@ final class StalledSchedules {
         }
         Instant now = store.now();
         return store.schedules().findPage(candidates.stream().limit(PAGE_SIZE).toList()).stream()
-                .filter(row -> row.isActive() && row.paused() && !row.hasRun(Schedule.RunKind.PLANNED))
-                .filter(row -> MissedRuns.isLate(row.timetable().next(), now))
-                .map(row -> new StalledSchedule(
-                        row.identity().task(), "", row.timetable().next(), 0, null, true))
+                .filter(row -> row.isActive() && row.paused())
+                .map(row -> new StalledSchedule(row.identity().task(), "", firstTimeWithoutRun(row), 0, null, true))
+                .filter(paused -> MissedRuns.isLate(paused.since(), now))
                 .toList();
+    }
+
+    /** A run that has started before the pause goes on, and may be retried for days. */
+    private static Instant firstTimeWithoutRun(Schedule schedule) {
+        Timetable times = schedule.timetable();
+        return schedule.hasRun(Schedule.RunKind.PLANNED)
+                ? times.advance(times.next(), times.next()).next()
+                : times.next();
     }
 
     private boolean hasWaitedBefore(Schedule schedule) {

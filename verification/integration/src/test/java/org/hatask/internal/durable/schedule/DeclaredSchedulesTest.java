@@ -374,6 +374,23 @@ class DeclaredSchedulesTest {
     }
 
     @Test
+    void aPausedScheduleWhoseRunIsStillOpenIsReportedFromTheNextTime() {
+        TestScheduler node = start("1", "two");
+        database.now = START.plusSeconds(90);
+        node.runRound();
+        database.start(database.task(store.schedules().declared().get(0).run().id()), NodeLoss.RERUN);
+        node.schedules.pause("a", "", true);
+        settle();
+        StalledSchedules stalled = new StalledSchedules(store);
+
+        database.now = START.plusSeconds(200);
+        assertThat(stalled.findPaused(node.declared.paused())).isEmpty();
+        database.now = START.plusSeconds(230);
+        assertThat(stalled.findPaused(node.declared.paused()))
+                .containsExactly(new StalledSchedule("a", "", START.plusSeconds(210), 0, null, true));
+    }
+
+    @Test
     void anOperatorSeesADroppedScheduleAsEndedWhileItCanResume() {
         TestScheduler declaring = start("1", "two");
         declaring.schedules.pause("a", "", true); // A pause keeps the row for ever.
