@@ -21,7 +21,7 @@ final class WorkCheck implements Check {
                 found.add(warning(
                                 Runbook.TASK_FAILING,
                                 "Task " + entry.task() + " " + quote(entry.how()) + " wherever it runs",
-                                "Look up the exception in the logs, and check the latest release and the services that the task uses")
+                                "Look up the exception in the logs or at the caller, and check the latest release and the services that the task uses")
                         .about(Subject.ofTask(entry.task(), null)));
             }
         }
