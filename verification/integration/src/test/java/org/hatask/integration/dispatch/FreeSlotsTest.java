@@ -90,7 +90,7 @@ class FreeSlotsTest {
             return work();
         }
 
-        @HaTask(name = "preview", slots = 1, slowAfter = "3s")
+        @HaTask(name = "preview", slots = 1)
         public CompletableFuture<Boolean> preview() throws InterruptedException {
             return CompletableFuture.completedFuture(returns.tryAcquire(100, TimeUnit.MILLISECONDS));
         }
@@ -334,7 +334,7 @@ class FreeSlotsTest {
         HaReport.Concern concern = await().until(() -> report().status().concerns(), found -> !found.isEmpty())
                 .get(0);
 
-        assertThat(concern.text()).isEqualTo("is OVERLOADED: calls of task preview wait for a thread");
+        assertThat(concern.text()).isEqualTo("is OVERLOADED: calls of task preview wait for a free slot");
     }
 
     @Test
