@@ -166,6 +166,7 @@ class StandstillTest {
     @BeforeEach
     void reset(HaTestCluster empty) {
         cluster = empty;
+        started.clear();
         repaired = new CompletableFuture<>();
     }
 
