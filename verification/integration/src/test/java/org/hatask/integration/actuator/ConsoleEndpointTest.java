@@ -235,6 +235,7 @@ class ConsoleEndpointTest {
 
         assertThat(changed).isEqualTo(2100);
         assertThat(ids("task=many&state=pending")).containsExactly(late);
+        endpoint.post("/durable", "{'action': 'resume', 'task': 'many'}", 200);
     }
 
     @Test
@@ -280,6 +281,7 @@ class ConsoleEndpointTest {
         endpoint.post("/schedules", "{'action': 'run', 'task': 'yearly'}", 200);
         endpoint.post("/schedules", "{'action': 'cancel', 'task': 'yearly'}", 200);
         endpoint.post("/schedules", "{'action': 'cancel', 'task': 'yearly'}", 409);
+        endpoint.post("/durable", "{'action': 'resume', 'task': 'yearly'}", 200);
     }
 
     @Test

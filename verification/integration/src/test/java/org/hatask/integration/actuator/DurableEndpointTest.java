@@ -281,6 +281,7 @@ class DurableEndpointTest {
                         .asInt())
                 .isEqualTo(3);
         awaitState(ids, TaskState.CANCELLED);
+        json(post("{\"action\": \"resume\", \"task\": \"desk.broken\"}"));
     }
 
     @Test

@@ -136,6 +136,10 @@ class LimitsEndpointTest {
 
         assertThat(limit("erp").get("effective")).isEqualTo(limit("erp").get("declared"));
         assertThat(limit("erp").get("overridden").asBoolean()).isFalse();
+
+        // Other tests count the concerns, and would see the exports as long runs.
+        EXPORTS_MAY_FINISH.countDown();
+        awaitUsage(0, 0);
     }
 
     private static void awaitUsage(int running, int waiting) {

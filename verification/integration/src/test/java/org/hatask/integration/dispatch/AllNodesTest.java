@@ -21,7 +21,6 @@ import org.hatask.internal.cluster.OperatorAction;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -112,13 +111,9 @@ class AllNodesTest {
         }
     }
 
-    @BeforeAll
-    static void share(HaTestCluster started) {
-        cluster = started;
-    }
-
     @BeforeEach
-    void reset() {
+    void start(HaTestCluster started) {
+        cluster = started;
         RUNS.clear();
         proceed = new CountDownLatch(1);
     }

@@ -33,6 +33,7 @@ import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
@@ -110,6 +111,13 @@ class BalancingTest {
         nodes.add("n3", "ha.node.zone=west");
     }
 
+    /** The load that an earlier test has caused counts until the next heartbeat. */
+    @BeforeEach
+    void awaitIdleNodes() {
+        await().until(() -> Stream.of("n1", "n2", "n3")
+                .allMatch(caller -> hasInFlight(caller, "n2", 0) && hasInFlight(caller, "n3", 0)));
+    }
+
     private static Desk desk(String node) {
         return nodes.node(node).bean(Desk.class);
     }
@@ -125,8 +133,8 @@ class BalancingTest {
                 .orElseThrow();
     }
 
-    private static boolean hasInFlight(String id, double tasks) {
-        Engine engine = nodes.node("n1").bean(Engine.class);
+    private static boolean hasInFlight(String caller, String id, double tasks) {
+        Engine engine = nodes.node(caller).bean(Engine.class);
         Node node = engine.cluster().state().view().member(id).orElseThrow();
         Double load = ReflectionTestUtils.invokeMethod(ReflectionTestUtils.getField(engine, "loads"), "load", node);
         return load == tasks;
@@ -180,7 +188,7 @@ class BalancingTest {
         CompletableFuture<String> held = holdOnN2("n3", "least-active");
         Map<String, Long> share = share(() -> {
             // A finished call is still counted briefly, and a heartbeat's count is used until the next heartbeat.
-            await().pollDelay(Duration.ZERO).until(() -> hasInFlight("n2", 1) && hasInFlight("n3", 0));
+            await().pollDelay(Duration.ZERO).until(() -> hasInFlight("n1", "n2", 1) && hasInFlight("n1", "n3", 0));
             return desk("n1").leastActive();
         });
 

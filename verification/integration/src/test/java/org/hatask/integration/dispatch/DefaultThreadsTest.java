@@ -11,17 +11,13 @@ import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.MethodOrderer;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.TestMethodOrder;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import reactor.core.publisher.Mono;
 
 /** Shows how many direct calls a node runs at a time without {@code ha.executor.threads}. */
 @HaClusterTest(classes = DefaultThreadsTest.Application.class, nodes = 2)
-@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class DefaultThreadsTest {
 
     @Configuration(proxyBeanMethods = false)
@@ -83,7 +79,6 @@ class DefaultThreadsTest {
     }
 
     @Test
-    @Order(1) // The master's last heartbeat must not report the calls of the other test.
     void localFirstUsesAnotherNodeFromTheBusyThresholdOn() {
         int threshold = Math.max(16, 8 * Runtime.getRuntime().availableProcessors());
 

@@ -41,7 +41,7 @@ import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.ObjectProvider;
@@ -178,8 +178,8 @@ class InterruptedTasksTest {
         }
     }
 
-    @BeforeAll
-    static void start(HaTestCluster cluster) {
+    @BeforeEach
+    void start(HaTestCluster cluster) {
         nodes = cluster;
     }
 
@@ -297,6 +297,7 @@ class InterruptedTasksTest {
     }
 
     @Test
+    @Extended
     void aRefusalByTheFenceIsAnInterruptionOnceInEachEpoch() {
         assertThat(awaitState(submit("jobs.fenced"), TaskState.FAILED).attempts())
                 .extracting(TaskAttempt::reportedEnd)
@@ -347,6 +348,7 @@ class InterruptedTasksTest {
     }
 
     @Test
+    @Extended
     void aRejectedExecutionIsAnInterruptionOnlyDuringAShutdown() {
         gate("running").countDown();
         awaitState(submit("jobs.rejected", "running"), TaskState.FAILED);

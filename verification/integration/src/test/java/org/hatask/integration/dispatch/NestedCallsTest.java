@@ -1,10 +1,7 @@
 package org.hatask.integration.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
-import com.zaxxer.hikari.HikariDataSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -16,12 +13,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
-import javax.sql.DataSource;
 import org.hatask.Delivery;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
-import org.hatask.HaTaskRejectedException;
-import org.hatask.HaTaskTimeoutException;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.integration.EngineAlone;
@@ -32,32 +26,17 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.BeanFactory;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
-import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Configuration;
-import org.springframework.context.annotation.Import;
-import org.springframework.context.annotation.Lazy;
-import org.springframework.core.env.Environment;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.stereotype.Component;
-import org.springframework.transaction.PlatformTransactionManager;
-import org.springframework.transaction.annotation.EnableTransactionManagement;
-import org.springframework.transaction.annotation.Transactional;
-import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 
-/** Tasks call tasks on two nodes with few threads. Only a deadlock on the application's resources lasts until a timeout. */
+/** Tasks call tasks on two nodes with few threads. The calls that fail are in {@link FailingNestedCallsTest}. */
 @HaClusterTest(
         nodes = 2,
-        classes = NestedCallsTest.Application.class,
+        classes = {EngineAlone.Application.class, NestedCallsTest.Desk.class},
         properties = {"ha.dispatch.balance=consistent-hash", "ha.executor.threads=16"})
-@ExtendWith(OutputCaptureExtension.class)
 @Timeout(120)
 @TasksInH2
 class NestedCallsTest {
@@ -72,37 +51,6 @@ class NestedCallsTest {
 
     private static volatile CountDownLatch together = new CountDownLatch(0);
     private static HaTestCluster nodes;
-
-    @Configuration(proxyBeanMethods = false)
-    @EngineAlone
-    @EnableTransactionManagement
-    @Import(Desk.class)
-    static class Application {
-
-        @Bean
-        HikariDataSource dataSource(Environment environment) {
-            HikariDataSource pool = new HikariDataSource();
-            pool.setJdbcUrl("jdbc:h2:mem:" + environment.getRequiredProperty("spring.datasource.name"));
-            return pool;
-        }
-
-        @Bean
-        DataSourceTransactionManager transactionManager(DataSource database) {
-            return new DataSourceTransactionManager(database);
-        }
-
-        @Bean
-        @Lazy
-        String callsATask(Desk desk) {
-            return desk.needsALazyBean(KEYS[0]);
-        }
-
-        @Bean
-        @Lazy
-        String lazyBean() {
-            return "created";
-        }
-    }
 
     /** How a task calls the next one. */
     enum Way {
@@ -130,7 +78,7 @@ class NestedCallsTest {
             return KEYS[key.equals(KEYS[0]) ? 1 : 0];
         }
 
-        /** Holds the first attempts until they occupy all threads or connections. */
+        /** Holds the first attempts until they occupy all threads. */
         private static void meet() {
             together.countDown();
             try {
@@ -205,45 +153,9 @@ class NestedCallsTest {
         }
 
         @HaTask
-        public void forever(@TaskKey String key, boolean changeNode) {
-            proxy().forever(changeNode ? other(key) : key, changeNode);
-        }
-
-        /** A task of its own, because both keys may move to one node, which logs only one stack for each task. */
-        @HaTask(timeout = "2s")
-        public void lockedRemotely(@TaskKey String key) {
-            synchronized (Desk.class) {
-                // Only needs the lock.
-            }
-        }
-
-        @HaTask(timeout = "2s")
-        public void locked(@TaskKey String key) {
-            synchronized (Desk.class) {
-                // Only needs the lock.
-            }
-        }
-
-        @HaTask(timeout = "2s")
-        public String needsALazyBean(@TaskKey String key) {
-            return beans.getBean("lazyBean", String.class);
-        }
-
-        @HaTask(timeout = "2s")
-        @Transactional
-        public void innerTransaction(@TaskKey String key) {}
-
-        @HaTask
         public CompletableFuture<String> slowToReturn(@TaskKey String key) {
             meet();
             return CompletableFuture.completedFuture(key);
-        }
-
-        @HaTask(timeout = "1s")
-        public void busyLoop(@TaskKey String key) {
-            while (together.getCount() > 0) {
-                Thread.onSpinWait();
-            }
         }
     }
 
@@ -300,21 +212,6 @@ class NestedCallsTest {
     }
 
     @Test
-    void anEndlessRecursionIsRefused() {
-        for (boolean changeNode : List.of(false, true)) {
-            assertThatThrownBy(() -> desk(0).forever(KEYS[0], changeNode))
-                    .isInstanceOf(HaTaskRejectedException.class)
-                    .hasMessageContaining("nested more than 100 levels deep");
-        }
-    }
-
-    @Test
-    void theStackTraceOfALocalFailureShowsTheCaller() {
-        assertThatThrownBy(() -> desk(0).forever(KEYS[0], false))
-                .hasStackTraceContaining("theStackTraceOfALocalFailureShowsTheCaller");
-    }
-
-    @Test
     void callbacksMayBlockOnOtherCalls() {
         together = new CountDownLatch(1);
         Desk desk = desk(0);
@@ -328,45 +225,6 @@ class NestedCallsTest {
         assertThat(calls).allSatisfy(call -> assertThat(call).succeedsWithin(Duration.ofSeconds(60)));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void aTaskThatNeedsALockOfItsCallerTimesOutAndItsStackIsLogged(int node, CapturedOutput log) {
-        synchronized (Desk.class) {
-            Runnable call = node == 0 ? () -> desk(0).locked(KEYS[0]) : () -> desk(0).lockedRemotely(KEYS[1]);
-            assertThatThrownBy(call::run).isInstanceOf(HaTaskTimeoutException.class);
-
-            await().untilAsserted(() -> assertThat(log).containsPattern("is:\\s+at .*Desk.locked"));
-        }
-    }
-
-    @Test
-    void aTaskThatNeedsANewBeanWhileItsCallerIsBeingCreatedTimesOut() {
-        assertThatThrownBy(() -> nodes.node("n1").context().getBean("callsATask"))
-                .hasRootCauseInstanceOf(HaTaskTimeoutException.class);
-    }
-
-    @Test
-    void aTaskWhoseCallersHoldAllConnectionsTimesOutAndItsStackIsLogged(CapturedOutput log) throws Exception {
-        together = new CountDownLatch(20);
-        List<Future<Object>> calls = fromBothNodes(10, node -> {
-            PlatformTransactionManager manager = nodes.node("n" + (node + 1)).bean(PlatformTransactionManager.class);
-            new TransactionTemplate(manager).executeWithoutResult(status -> {
-                Desk.meet();
-                try {
-                    desk(node).innerTransaction(KEYS[node]);
-                } finally {
-                    // A free connection would end the wait of the tasks before their stack is logged.
-                    await().until(() -> log.toString().contains("HikariDataSource.getConnection"));
-                }
-            });
-            return null;
-        });
-
-        assertThat(calls)
-                .anySatisfy(call -> assertThatThrownBy(call::get).hasCauseInstanceOf(HaTaskTimeoutException.class));
-        assertThat(log).contains("HikariDataSource.getConnection");
-    }
-
     @Test
     void aLocalMethodThatIsSlowToReturnItsFutureDoesNotBlockTheCaller() throws Exception {
         together = new CountDownLatch(2);
@@ -375,15 +233,5 @@ class NestedCallsTest {
         together.countDown();
 
         assertThat(call.get(60, TimeUnit.SECONDS)).isEqualTo(KEYS[0]);
-    }
-
-    @Test
-    void aLocalBusyLoopDoesNotHoldTheCallerBeyondTheTimeout() {
-        together = new CountDownLatch(1);
-        try {
-            assertThatThrownBy(() -> desk(0).busyLoop(KEYS[0])).isInstanceOf(HaTaskTimeoutException.class);
-        } finally {
-            together.countDown();
-        }
     }
 }

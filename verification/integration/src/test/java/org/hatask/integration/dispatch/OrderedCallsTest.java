@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTaskTimeoutException;
@@ -20,7 +22,6 @@ import org.hatask.internal.node.Engine;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,13 +78,9 @@ class OrderedCallsTest {
         }
     }
 
-    @BeforeAll
-    static void share(HaTestCluster started) {
-        cluster = started;
-    }
-
     @BeforeEach
-    void reset() {
+    void start(HaTestCluster started) {
+        cluster = started;
         STARTED.clear();
         proceed = new CompletableFuture<>();
     }
@@ -128,6 +125,14 @@ class OrderedCallsTest {
 
     @Test
     void theMasterOfAPartitionOrdersTheCallsOfDifferentNodes() {
+        await("n1 has taken over its half of the partitions")
+                .until(() -> Stream.of("n1", "n2")
+                        .map(node -> cluster.node(node).bean(HaCluster.class).partitions("cards"))
+                        .allMatch(partitions -> partitions.size() == 4
+                                && partitions.stream()
+                                                .filter(partition -> "n1".equals(partition.master()))
+                                                .count()
+                                        == 2));
         master().charge("c", -1);
         await().atMost(SOON).until(() -> STARTED.contains(-1));
 
@@ -143,6 +148,10 @@ class OrderedCallsTest {
 
     @Test
     void aMethodThatIgnoresItsInterruptKeepsTheKeyBusyForAllTasksOfTheLimit() {
+        // Opens the link, so that the timeout does not include the connection.
+        worker().book("other", 1).join();
+        STARTED.clear();
+
         assertThatExceptionOfType(HaTaskTimeoutException.class).isThrownBy(() -> worker().ignoreInterrupt("d"));
         CompletableFuture<Void> later = master().book("d", 1);
 

@@ -42,7 +42,7 @@ import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -150,9 +150,9 @@ class DurableFaultsTest {
         }
     }
 
-    @BeforeAll
-    static void start(HaTestCluster forAll) {
-        nodes = forAll;
+    @BeforeEach
+    void start(HaTestCluster cluster) {
+        nodes = cluster;
         List.of("n1", "n2", "n3").forEach(id -> LINES.put(id, nodes.node(id).bean(FlakyDatabase.class)));
     }
 

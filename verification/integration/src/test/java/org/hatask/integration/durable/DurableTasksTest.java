@@ -19,7 +19,6 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.hatask.Delivery;
@@ -40,7 +39,6 @@ import org.hatask.TaskStoreException;
 import org.hatask.TaskSubmission;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TaskOperator;
-import org.hatask.integration.TaskOperator.Attempt;
 import org.hatask.integration.TasksInH2;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -48,23 +46,22 @@ import org.hatask.test.HaTestNode;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.mockito.Mockito;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 
-/** Tests durable tasks on three nodes that share a store. */
+/**
+ * Tests durable tasks on three nodes that share a store. All tests share the cluster, so no task may fail often enough to mark a node.
+ * Such tests are in {@link DurableRetriesTest}.
+ */
 @TasksInH2
 @HaClusterTest(
         classes = DurableTasksTest.Application.class,
         properties = {"ha.durable.poll-interval=50ms", "ha.task-store.max-payload=10000B"})
 @Timeout(120)
-@ExtendWith(OutputCaptureExtension.class)
 class DurableTasksTest {
 
     private static HaTestCluster nodes;
@@ -85,9 +82,6 @@ class DurableTasksTest {
 
     @Component("desk")
     static class Desk {
-
-        /** Enough attempts to make a change of node on every attempt very unlikely to happen by chance. */
-        static final int STUBBORN = 13;
 
         private final HaCluster cluster;
 
@@ -128,19 +122,6 @@ class DurableTasksTest {
             return CompletableFuture.completedFuture(cluster.self().id());
         }
 
-        @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = STUBBORN, delay = "10ms", multiplier = 1))
-        public CompletableFuture<String> stubborn(String trade) {
-            if (ran(trade) < STUBBORN) {
-                throw new IllegalStateException("not yet");
-            }
-            return CompletableFuture.completedFuture(cluster.self().id());
-        }
-
-        @HaTask(delivery = Delivery.DURABLE, role = Role.MASTER, retry = @Retry(maxAttempts = 9, delay = "0ms"))
-        public CompletableFuture<String> flakySettle(String trade, int failures) {
-            return flaky(trade, failures);
-        }
-
         @HaTask(delivery = Delivery.DURABLE, role = Role.WORKER)
         @Scheduled(fixedRate = 300)
         public void tick() {
@@ -155,7 +136,7 @@ class DurableTasksTest {
             return CompletableFuture.completedFuture("through");
         }
 
-        @HaTask(delivery = Delivery.DURABLE, timeout = "300ms")
+        @HaTask(delivery = Delivery.DURABLE, timeout = "2s")
         public CompletableFuture<String> tooLong(String trade) throws InterruptedException {
             gate(trade).await();
             return CompletableFuture.completedFuture("through");
@@ -257,53 +238,6 @@ class DurableTasksTest {
         long epoch = desk(worker).settle("t3").get(20, TimeUnit.SECONDS);
 
         assertThat(nodes.node("n1").bean(HaCluster.class).epoch()).hasValue(epoch);
-    }
-
-    @Test
-    void failedAttemptIsFollowedByAnotherOnAnotherNode() throws Exception {
-        DurableTask task = tasks("n1").prepare("desk.stubborn", "t4").submit();
-        String node = tasks("n1").result(task.id(), String.class).get(20, TimeUnit.SECONDS);
-
-        assertThat(RUNS.get("t4")).hasValue(Desk.STUBBORN);
-        DurableTask ended = tasks("n2").find(task.id()).orElseThrow();
-        assertThat(ended.state()).isEqualTo(TaskState.SUCCEEDED);
-        assertThat(ended.node()).isEqualTo(node);
-        List<Attempt> attempts = operator().attempts(task.id());
-        assertThat(attempts).hasSize(Desk.STUBBORN);
-        for (int i = 1; i < attempts.size(); i++) {
-            Attempt before = attempts.get(i - 1);
-            Attempt next = attempts.get(i);
-            Instant start = STARTS.get("t4").get(i);
-            List<String> failedOn =
-                    attempts.stream().limit(i).map(Attempt::node).distinct().toList();
-            // A node gets the task again if the task has failed on all nodes, or if no other node claims it in time.
-            assertThat(next)
-                    .matches(
-                            attempt -> !failedOn.contains(attempt.node())
-                                    || failedOn.size()
-                                            == nodes.node("n1")
-                                                    .bean(HaCluster.class)
-                                                    .members()
-                                                    .size()
-                                    || !start.isBefore(before.endedAt().plusSeconds(2)),
-                            "on none of " + failedOn);
-        }
-    }
-
-    @Test
-    void failedTaskOfTheMasterIsTriedAgainByTheMaster(CapturedOutput output) throws Exception {
-        assertThat(desk("n1").flakySettle("t18", 8).get(20, TimeUnit.SECONDS))
-                .isEqualTo(nodes.master().id());
-
-        List<Attempt> attempts = operator()
-                .attempts(
-                        tasks("n1").list("desk.flakySettle", Set.of(), 1).get(0).id());
-        assertThat(attempts).hasSize(9);
-        // The master did not claim and release the task in between.
-        assertThat(output.getAll()).doesNotContainPattern("Task desk.flakySettle .* is marked RUNNING");
-        assertThat(attempts)
-                .extracting(Attempt::node)
-                .containsOnly(nodes.master().id());
     }
 
     @Test
@@ -600,20 +534,5 @@ class DurableTasksTest {
         assertThat(RUNS.get("t13")).hasValue(4);
         assertThat(operator().tryCommand("durable", "retry", "id=" + task.id()).status())
                 .isEqualTo(409);
-    }
-
-    @Test
-    void tasksOfAStoppedNodeContinueElsewhere() {
-        nodes.add("n4");
-        List<DurableTask> all = IntStream.range(0, 40)
-                .mapToObj(i -> tasks("n4").prepare("desk.flaky", "stop" + i, 1).submit())
-                .toList();
-
-        nodes.stop("n4");
-
-        await().untilAsserted(() -> assertThat(all)
-                .allSatisfy(task -> assertThat(
-                                tasks("n1").find(task.id()).orElseThrow().state())
-                        .isEqualTo(TaskState.SUCCEEDED)));
     }
 }

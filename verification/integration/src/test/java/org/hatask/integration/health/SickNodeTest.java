@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.hatask.HaCluster;
 import org.hatask.HaTask;
 import org.hatask.HaTaskTimeoutException;
@@ -33,7 +32,6 @@ import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -130,28 +128,14 @@ class SickNodeTest {
 
     private static HaTestCluster nodes;
 
-    @BeforeAll
-    static void start(HaTestCluster cluster) {
+    @BeforeEach
+    void start(HaTestCluster cluster) {
         nodes = cluster;
     }
 
     @AfterAll
     static void stop() {
         Desk.STUCK.values().forEach(CountDownLatch::countDown);
-    }
-
-    /** Waits until all nodes have recovered from earlier tests. */
-    @BeforeEach
-    void awaitAllWell() {
-        for (String judge : new String[] {"n1", "n2", "n3"}) {
-            await().until(() -> {
-                nodes.node(judge).bean(Desk.class).quote();
-                return Stream.of("n1", "n2", "n3")
-                        .allMatch(node ->
-                                health(judge, node).path("status").asText().equals("UP"));
-            });
-        }
-        nodes.node("n1").bean(Listener.class).heard.clear();
     }
 
     private static String quote() {

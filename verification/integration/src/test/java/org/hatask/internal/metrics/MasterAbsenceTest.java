@@ -16,12 +16,13 @@ import org.hatask.integration.Boot;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
 import org.hatask.internal.cluster.OperatorAction;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.support.metrics.Scrape;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -34,6 +35,7 @@ import org.springframework.context.annotation.Configuration;
         classes = MasterAbsenceTest.Application.class,
         properties = {"ha.topology=master-slave", "ha.tasks.[desk.deaf].timeout=1s"})
 @Timeout(120)
+@Extended
 class MasterAbsenceTest {
 
     static class Desk {
@@ -72,8 +74,8 @@ class MasterAbsenceTest {
 
     private static HaTestCluster nodes;
 
-    @BeforeAll
-    static void start(HaTestCluster cluster) {
+    @BeforeEach
+    void start(HaTestCluster cluster) {
         nodes = cluster;
         nodes.add("n2");
     }

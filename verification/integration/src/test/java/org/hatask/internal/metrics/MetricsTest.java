@@ -392,7 +392,11 @@ class MetricsTest {
             REPORTS_MAY_FINISH.countDown();
             operator.resume("desk.report");
         }
-        await().until(() -> scrape("n1").sum("ha_durable_tasks", "state=succeeded") >= 150);
+        await().until(
+                        () -> scrape("n1"),
+                        counted -> counted.sum("ha_durable_tasks", "state=succeeded") >= 150
+                                && counted.sum("ha_durable_tasks", "state=succeeded")
+                                        == counted.sum("ha_durable_tasks"));
     }
 
     private static double durableExecutions() {

@@ -1,7 +1,9 @@
 package org.hatask.integration.durable.flow;
 
+import static org.awaitility.Awaitility.await;
 import static org.hatask.Delivery.DURABLE;
 
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,6 +39,7 @@ class LimitedTasks {
 
     static void reset() {
         GATES.values().forEach(gate -> gate.complete(null));
+        await().pollDelay(Duration.ZERO).until(() -> RUNNING.get() == 0);
         GATES.clear();
         STARTS.clear();
         MOST_RUNNING.set(0);

@@ -31,7 +31,7 @@ import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Bean;
@@ -132,18 +132,16 @@ class ScheduleOutageTest {
         }
     }
 
-    @BeforeAll
-    static void start(HaTestCluster forAll) {
-        nodes = forAll;
+    @BeforeEach
+    void start(HaTestCluster cluster) {
+        nodes = cluster;
+        INTERRUPTED.clear();
     }
 
     @AfterEach
     void reset() {
         databases().forEach(FlakyDatabase::reconnect);
         GATES.values().forEach(CountDownLatch::countDown);
-        HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
-        schedules.list(null, null, 100).forEach(schedule -> schedules.remove(schedule.task(), schedule.id()));
-        INTERRUPTED.clear();
     }
 
     @Test
