@@ -158,13 +158,17 @@ class TaskExecutorTest {
     }
 
     private TaskExecutor newExecutor(ExecutorSettings settings) {
+        return newExecutor(settings, BodyInvoker.of(beans), recorder);
+    }
+
+    private TaskExecutor newExecutor(ExecutorSettings settings, TaskInvoker invoker, TaskObserver observer) {
         return new TaskExecutor(
                 settings,
                 heldEpoch::get,
                 () -> self,
-                BodyInvoker.of(beans),
+                invoker,
                 this::nanoTime,
-                recorder,
+                observer,
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
@@ -340,16 +344,23 @@ class TaskExecutorTest {
         CompletableFuture<Object[]> arguments =
                 holdsThread ? new CompletableFuture<>() : CompletableFuture.completedFuture(new Object[0]);
         heldEpoch.set(1);
-        Attempt attempt = attempt(method, LONG, 1);
-        try (TaskExecutor node = newExecutor(settings)) {
+        TaskDefinition task = Tasks.of(Desk.class, method);
+        long deadline = nanoTime() + Duration.ofHours(1).toNanos();
+        // The spy and the recorder are too slow for thousands of attempts.
+        TaskInvoker invoker = new TaskInvoker(new TaskProxies(beans), CallerContext.NONE);
+        try (TaskExecutor node = newExecutor(settings, invoker, TaskObserver.NONE)) {
             node.masterAdmission().open(1);
             int accepted = 0;
-            while (!node.submit(attempt, arguments::join, null).isDone()) {
+            while (!node.submit(new Attempt(task, "t" + accepted, 1, 1, deadline, "n7"), arguments::join, null)
+                    .isDone()) {
                 accepted++;
                 if (!holdsThread && accepted % 500 == 0) {
                     await().until(() -> node.queued() == 0);
                 }
             }
+            // Closing would search the queue once for each waiting attempt.
+            arguments.complete(new Object[0]);
+            await().until(() -> node.queued() == 0);
             return accepted;
         } finally {
             arguments.cancel(false);
