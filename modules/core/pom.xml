@@ -107,6 +107,23 @@
 
   <profiles>
     <profile>
+      <id>extended</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <!-- A plain mvn verify tries only a few seeds. -->
+                <detection.seeds>20</detection.seeds>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <id>tests</id>
       <activation>
         <property>

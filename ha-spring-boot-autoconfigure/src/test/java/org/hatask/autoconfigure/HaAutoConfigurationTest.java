@@ -29,6 +29,7 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
 import org.hatask.spi.CandidateSupplier;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -326,6 +327,7 @@ class HaAutoConfigurationTest {
                 "zone=west",
                 "enabled=false"
             })
+    @Extended
     void theSettingsOfOtherClientsDoNotChangeTheChoice(String setting) {
         List<Node> nodes = List.of(
                 aNode("n1", "a").zone("east").build(),
@@ -357,6 +359,7 @@ class HaAutoConfigurationTest {
 
     @ParameterizedTest
     @ValueSource(classes = {WithDefaultStrategy.class, ForAllServices.class})
+    @Extended
     void theApplicationsDefaultStrategyAppliesOnlyToItsOwnServices(Class<?> defaults) {
         List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
         runner.withUserConfiguration(WithDesk.class, defaults).run(context -> {

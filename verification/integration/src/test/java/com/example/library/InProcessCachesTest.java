@@ -13,6 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.HaTask;
 import org.hatask.integration.EngineAlone;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hibernate.SessionFactory;
@@ -43,6 +44,7 @@ import org.springframework.context.annotation.Lazy;
 @HaClusterTest(nodes = 0, classes = InProcessCachesTest.Application.class)
 @ExtendWith(OutputCaptureExtension.class)
 @EachGeneration
+@Extended
 class InProcessCachesTest {
 
     private static String startupLog;

@@ -7,6 +7,7 @@ import org.hatask.HaCluster;
 import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -78,6 +79,7 @@ class CloudPlatformTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"ha.coordination.single-machine=true", "ha.standalone=true", "spring.main.cloud-platform=none"})
+    @Extended
     void theUserCanAskForASingleMachine(String property) {
         node().withPropertyValues("DYNO=web.1", property)
                 .run(context -> assertThat(context).hasSingleBean(HaCluster.class));

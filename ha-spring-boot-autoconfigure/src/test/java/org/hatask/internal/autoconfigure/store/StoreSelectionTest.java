@@ -12,6 +12,7 @@ import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.autoconfigure.HaEndpointAutoConfiguration;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,6 +49,7 @@ class StoreSelectionTest {
     /** Spring AOT fixes the bean definitions during the build, and would ignore a property that changes them. */
     @ParameterizedTest
     @ValueSource(strings = {"ha.standalone=true", "ha.coordination.type=jdbc", "ha.task-store.type=jdbc"})
+    @Extended
     void theBeanDefinitionsDoNotDependOnTheStores(String property) {
         assertThat(beanNames(node.withPropertyValues(property))).isEqualTo(beanNames(node));
     }

@@ -8,12 +8,14 @@ import org.hatask.autoconfigure.Contexts;
 import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 
+@Extended
 class TaskStoreAdviceTest {
 
     private final ApplicationContextRunner node = new ApplicationContextRunner()

@@ -31,6 +31,7 @@ import org.hatask.internal.coordination.store.StorePaths;
 import org.hatask.internal.coordination.store.StoreRecord;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -305,6 +306,7 @@ public abstract class MasterElectionConformanceTest<N extends ElectionNode> {
     }
 
     @Test
+    @Extended
     void twoNodesThatFightNeverHoldItAtTheSameInstant() throws InterruptedException {
         N n1 = startAsMaster("n1");
         N n2 = start("n2");

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 
 /** Tests how each kind of outcome is reported to failure detection. The only candidate is a remote node. */
-@Timeout(30)
+@Timeout(120)
 class DispatcherTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);

@@ -247,6 +247,7 @@ class BoundedDecodingTest {
     }
 
     @Test
+    @Extended
     void theSenderRefusesWhatTheReceiverWouldRefuse() {
         refusedValues().forEach(value -> {
             assertThat(Tasks.CODEC.isImmutable(value.getPayload())).isFalse();

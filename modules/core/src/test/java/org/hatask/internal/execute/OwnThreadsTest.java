@@ -20,6 +20,7 @@ import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.pool.ExecutorSettings;
 import org.hatask.internal.supervision.IdleSleep;
+import org.hatask.support.Extended;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -299,6 +300,7 @@ class OwnThreadsTest {
 
     @ParameterizedTest
     @CsvSource({"renderLater,,11000", "renderLater,5,7", "render,0,2"})
+    @Extended
     void queuedCallsUseAllPlacesUnlessTheCapacityIsSet(String method, @Nullable Integer capacity, int places) {
         start(new ExecutorSettings(null, capacity, false));
         Attempt attempt = attempt(method, 0);

@@ -96,7 +96,7 @@ class GeneratedDetectionTest {
     private Random random;
 
     static LongStream seeds() {
-        return LongStream.range(0, Long.getLong("detection.seeds", 20));
+        return LongStream.range(0, Long.getLong("detection.seeds", 3));
     }
 
     @ParameterizedTest

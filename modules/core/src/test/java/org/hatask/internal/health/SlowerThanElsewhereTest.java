@@ -22,6 +22,7 @@ import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -271,6 +272,7 @@ class SlowerThanElsewhereTest {
     }
 
     @Test
+    @Extended
     void theTimeoutsOfATaskThatHangsOnAllNodesMakeNoNodeSick() {
         load(60, node -> 100);
         load(30, node -> 2 * HANG_MILLIS);
@@ -326,6 +328,7 @@ class SlowerThanElsewhereTest {
     }
 
     @Test
+    @Extended
     void theTimeoutsAfterTheEndOfAHangMakeNoNodeSick() {
         load(60, node -> 100);
         load(30, node -> 2 * HANG_MILLIS);

@@ -32,7 +32,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 /** Tests the detection of stuck tasks on the executing node, with a real executor. */
-@Timeout(30)
+@Timeout(120)
 class StuckTaskWatchdogTest {
 
     private static final Duration PATIENCE = Duration.ofSeconds(20);

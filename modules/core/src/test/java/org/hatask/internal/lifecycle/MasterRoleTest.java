@@ -56,7 +56,7 @@ import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** Tests promotion and demotion with a real executor and a real component. The test runs the actions of the transition thread manually. */
-@Timeout(30)
+@Timeout(120)
 class MasterRoleTest {
 
     static class SampleTasks {

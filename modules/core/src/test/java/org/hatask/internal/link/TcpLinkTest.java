@@ -28,6 +28,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.tcp.TcpConnector;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -93,6 +94,7 @@ class TcpLinkTest {
     }
 
     @Test
+    @Extended
     void theThreadsOfCallersKeepNoDirectMemory() throws Exception {
         TestNode b = keep(TestNode.start("b"));
         LinkTransport a = caller(new TestTasks());

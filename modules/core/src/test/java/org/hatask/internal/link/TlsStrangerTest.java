@@ -16,6 +16,7 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.tcp.BundleTls;
+import org.hatask.support.Extended;
 import org.hatask.support.TestCertificates;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -31,6 +32,7 @@ import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 
 /** Tests a node while the TLS handshake of a stranger occupies the thread that computes such handshakes. */
 @Timeout(60)
+@Extended
 class TlsStrangerTest {
 
     private static SslBundle bundle;

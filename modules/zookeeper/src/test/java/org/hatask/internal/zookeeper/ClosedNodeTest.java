@@ -6,9 +6,11 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.curator.test.TestingServer;
+import org.hatask.support.Extended;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.Test;
 
+@Extended
 class ClosedNodeTest {
 
     /** Returns the threads of HA Task, Curator and ZooKeeper's client. The server's threads start and stop independently. */

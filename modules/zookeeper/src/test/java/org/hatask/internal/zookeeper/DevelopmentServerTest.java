@@ -16,6 +16,7 @@ import java.util.Set;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.server.SyncRequestProcessor;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -73,6 +74,7 @@ class DevelopmentServerTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
+    @Extended
     void theWarningOfALostLeaseNamesTheSettingForBreakpoints(CapturedOutput output) {
         DevelopmentServer server = open(new DevelopmentServer(FreePorts.one(), directory, TestNode.TICK, LOGIN));
         server.start();

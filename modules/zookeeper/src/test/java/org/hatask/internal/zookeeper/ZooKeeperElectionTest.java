@@ -16,6 +16,7 @@ import org.hatask.internal.coordination.MasterElectionConformanceTest;
 import org.hatask.internal.coordination.store.CandidateQueue;
 import org.hatask.internal.coordination.store.StoreResponse;
 import org.hatask.internal.coordination.store.StoreWrite;
+import org.hatask.support.Extended;
 import org.hatask.support.TestZooKeeper;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -111,6 +112,7 @@ abstract class ZooKeeperElectionTest extends MasterElectionConformanceTest<TestN
     }
 
     @Test
+    @Extended
     void onlyTheFirstOfManyStayWarmAndOthersWitnessTheEndOfTheMasterLater() {
         TestNode master = startAsMaster("n01");
         List<TestNode> many = new ArrayList<>(List.of(master));

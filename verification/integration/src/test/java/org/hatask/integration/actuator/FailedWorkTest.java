@@ -162,6 +162,7 @@ class FailedWorkTest {
     }
 
     @Test
+    @Extended
     void theExceptionThatASuccessfulRetryDiscardsIsLoggedOnceOnEachNode(CapturedOutput output) {
         Jobs jobs = node("n1").getBean(Jobs.class);
         for (int i = 0; i < 4; i++) {
@@ -243,6 +244,7 @@ class FailedWorkTest {
     }
 
     @Test
+    @Extended
     void aFailedRunOfAFrequentScheduleIsReported(CapturedOutput output) {
         String master = cluster.master().id();
         tickBroken = true;

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,6 +29,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
 
 /** Tests that Spring Boot's endpoints and failure reports do not show the keys and credentials of HA Task. */
 @ExtendWith(OutputCaptureExtension.class)
+@Extended
 class HiddenSecretsTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -23,6 +23,7 @@ import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -39,6 +40,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         classes = {EngineAlone.Application.class, RunAgainTest.Work.class})
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
+@Extended
 class RunAgainTest {
 
     private static final List<String> SENT = new CopyOnWriteArrayList<>();

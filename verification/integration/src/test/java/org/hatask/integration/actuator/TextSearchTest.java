@@ -20,6 +20,7 @@ import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
         properties = "ha.console.show-values=true")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
+@Extended
 class TextSearchTest {
 
     static class Shop {

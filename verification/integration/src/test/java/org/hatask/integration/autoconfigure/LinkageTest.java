@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.Set;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.support.process.Linkage;
 import org.junit.jupiter.api.Test;
 
 /** Checks that all referenced classes and members exist with this Spring Boot generation and all optional libraries. */
 @EachGeneration
+@Extended
 class LinkageTest {
 
     @Test

@@ -16,6 +16,7 @@ import org.hatask.TaskState;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -46,6 +47,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @EachGeneration
 @Timeout(120)
+@Extended
 class RefreshScopeTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -11,9 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.hatask.internal.codec.StateFormat;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 
 /** Copies the violations of the Hibernate Validator that this generation of Spring Boot uses. */
+@Extended
 class ViolationsTravelTest {
 
     record Line(@Positive int amount) {}

@@ -30,6 +30,7 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.OperatorAction.CommandKind;
 import org.hatask.internal.cluster.OperatorAction.CommandResult;
 import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -258,6 +259,7 @@ class TopologiesTest {
     class Cluster {
 
         @Test
+        @Extended
         void aDrainedNodeExecutesNothingButStillCalls(HaTestCluster nodes) {
             assertThat(nodes.master().id()).isEqualTo("n3");
             String drained = "n1";

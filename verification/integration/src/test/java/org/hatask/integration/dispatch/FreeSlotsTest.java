@@ -183,6 +183,7 @@ class FreeSlotsTest {
     }
 
     @Test
+    @Extended
     void aNewNodeGetsTheWaitingCalls() throws Exception {
         List<CompletableFuture<?>> calls = occupyBothNodes(CALLS);
 
@@ -245,6 +246,7 @@ class FreeSlotsTest {
     }
 
     @Test
+    @Extended
     void aCallBehindTheCallOfAnotherCallerIsHandedBack() throws Exception {
         HaTestNode third = cluster.add("third");
         occupyBothWorkers(third);

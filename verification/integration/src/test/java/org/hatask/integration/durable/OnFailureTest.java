@@ -27,6 +27,7 @@ import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.hatask.test.HaTestNode;
@@ -189,6 +190,7 @@ class OnFailureTest {
     }
 
     @Test
+    @Extended
     void storedSchedulesKeepTheirHandlerAndReportThePlannedTime(HaTestCluster cluster) {
         HaTestNode node = cluster.add("n1", "nightly=* * * * * *");
         node.bean(HaSchedules.class)

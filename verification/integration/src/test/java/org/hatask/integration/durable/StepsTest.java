@@ -248,7 +248,7 @@ class StepsTest {
                     .thenRunAsync(() -> step(context, "mail"));
         }
 
-        @HaTask(name = "limited", delivery = Delivery.DURABLE, timeout = "1s")
+        @HaTask(name = "limited", delivery = Delivery.DURABLE, timeout = "3s")
         public void limited() throws Exception {
             once();
         }

@@ -269,6 +269,7 @@ class BadNodeTest {
     }
 
     @Test
+    @Extended
     void eachNodePublishesOneEventWhenANodeBecomesUnreadyAndOneWhenItRecovers() {
         startTwoNodes();
 

@@ -26,6 +26,7 @@ import org.hatask.internal.durable.TaskManager;
 import org.hatask.internal.durable.flow.ClusterLimits;
 import org.hatask.internal.durable.model.LimitOverride;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.support.Extended;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ApplicationContext;
@@ -34,6 +35,7 @@ import org.springframework.context.annotation.Import;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** Shows that requests do not use the connections of the worker: the requests finish while the test holds all of those connections. */
+@Extended
 class WorkerConnectionsTest {
 
     private static final Duration DAY = Duration.ofDays(1);

@@ -18,6 +18,7 @@ import org.hatask.Role;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.annotation.Configuration;
@@ -28,6 +29,7 @@ import org.springframework.web.bind.annotation.RestController;
 /** Tests two nodes whose web servers have no free request thread. */
 @Timeout(120)
 @EachGeneration
+@Extended
 class BusyRequestThreadsTest {
 
     private static final int REQUEST_THREADS = 2;

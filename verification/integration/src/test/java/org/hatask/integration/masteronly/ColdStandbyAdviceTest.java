@@ -15,6 +15,7 @@ import org.hatask.TaskState;
 import org.hatask.autoconfigure.HaStandbyAutoConfiguration;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
         classes = ColdStandbyAdviceTest.Application.class,
         properties = {"ha.topology=primary-backup", "ha.standby=cold"})
 @Timeout(120)
+@Extended
 class ColdStandbyAdviceTest {
 
     @Configuration(proxyBeanMethods = false)

@@ -383,6 +383,7 @@ class MasterOnlyTest {
     }
 
     @Test
+    @Extended
     void aBeanThatKeepsFailingMovesItsMastershipOn(HaTestCluster cluster) {
         HaTestNode n1 = cluster.add("n1");
         awaitState(n1, "feed", ComponentState.RUNNING);
@@ -471,6 +472,7 @@ class MasterOnlyTest {
     }
 
     @Test
+    @Extended
     void aScheduledMethodThatThrowsIsReportedOnAllNodesUntilItSucceeds(HaTestCluster cluster) {
         HaTestNode n1 = cluster.add("n1");
         HaTestNode n2 = cluster.add("n2");

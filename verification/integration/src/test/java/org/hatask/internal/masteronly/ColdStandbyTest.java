@@ -28,6 +28,7 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.masteronly.ComponentStatus.ComponentState;
 import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -66,6 +67,7 @@ import org.springframework.stereotype.Component;
 
 /** Tests promotion and demotion in one application, without a cluster. */
 @Timeout(60)
+@Extended
 class ColdStandbyTest {
 
     /** The recorded events, in order. */

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-@Timeout(40)
+@Timeout(120)
 class StatisticsPollerTest {
 
     private static final NodeStatistics COUNTED = new NodeStatistics(

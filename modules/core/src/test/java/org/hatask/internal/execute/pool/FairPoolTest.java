@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -133,7 +134,7 @@ class FairPoolTest {
             for (int j = 0; j < 4; j++) {
                 List.of("a", "b", "c").forEach(task -> pool.execute(task, all::countDown));
             }
-            assertThat(all.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(all.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
         }
         assertThat(pool.waiting()).isZero();
     }
@@ -149,12 +150,13 @@ class FairPoolTest {
                     hold(go);
                 });
             }
-            assertThat(begun.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(begun.await(LONG.toSeconds(), TimeUnit.SECONDS)).isTrue();
             go.countDown();
         }
     }
 
     @Test
+    @Extended
     void aPoolClosedAtAnyMomentExecutesOrReturnsAllAcceptedWork() throws InterruptedException {
         for (int i = 0; i < 500; i++) {
             FairPool closing = new FairPool(2, threads, true, System::nanoTime);

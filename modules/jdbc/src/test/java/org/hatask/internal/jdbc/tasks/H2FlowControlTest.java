@@ -1,8 +1,10 @@
 package org.hatask.internal.jdbc.tasks;
 
 import org.hatask.internal.jdbc.Database;
+import org.hatask.support.Extended;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
+@Extended
 class H2FlowControlTest extends JdbcFlowControlConformanceTest {
 
     H2FlowControlTest() {

@@ -20,6 +20,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.jdbc.Database;
 import org.hatask.internal.jdbc.rows.Encryption;
 import org.hatask.internal.jdbc.rows.JdbcStoreSettings;
+import org.hatask.support.Extended;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -32,6 +33,7 @@ import org.springframework.jdbc.support.JdbcUtils;
 import org.springframework.transaction.TransactionSystemException;
 import org.springframework.transaction.support.TransactionTemplate;
 
+@Extended
 class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
 
     @Override

@@ -8,6 +8,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
+import org.hatask.support.Extended;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -43,6 +44,7 @@ class LivingMasterTest {
 
     @ParameterizedTest
     @MethodSource("setups")
+    @Extended
     void aRefusalCountsOnlyWhileNoLinkIsOpen(Setup setup) {
         start(setup);
 
@@ -53,6 +55,7 @@ class LivingMasterTest {
 
     @ParameterizedTest
     @MethodSource("setups")
+    @Extended
     void aWitnessForgetsItsRefusalsWhenItLosesItsStore(Setup setup) {
         start(setup);
 

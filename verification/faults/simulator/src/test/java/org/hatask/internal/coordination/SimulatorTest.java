@@ -12,9 +12,11 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hatask.internal.coordination.SimulatedNode.Mutation;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -63,6 +65,7 @@ class SimulatorTest {
         LOGS.forEach(log -> log.setLevel(null));
     }
 
+    @Proof
     @ParameterizedTest
     @EnumSource
     void theSameSeedGivesTheSameRun(StoreKind kind) {
@@ -72,8 +75,18 @@ class SimulatorTest {
                 .isEqualTo(steps);
     }
 
+    @Test
+    void noGuaranteeIsViolatedInOneRound() {
+        SimulatedCluster cluster = StoreKind.NOTIFYING.cluster(FIRST_SEED, Mutation.NONE, new TreeMap<>());
+
+        cluster.simulate(1);
+
+        assertThat(cluster.violation()).isNull();
+    }
+
     @ParameterizedTest
     @EnumSource
+    @Extended
     void noGuaranteeIsViolatedUnderRandomFaults(StoreKind kind) {
         simulate(kind, FIRST_SEED, STEPS / 20);
     }

@@ -6,12 +6,14 @@ import java.time.Duration;
 import java.util.List;
 import org.hatask.internal.coordination.election.StoreElection.ElectionStrategy;
 import org.hatask.internal.jdbc.coordination.SimulatedDatabase;
+import org.hatask.support.Extended;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Simulates an overloaded machine on which every response is slow. The master is affected most, because the master sends the most requests.
  */
+@Extended
 class SlowDatabaseTest {
 
     private static final Duration SESSION = Duration.ofSeconds(3);

@@ -16,6 +16,7 @@ import org.hatask.integration.Boot;
 import org.hatask.integration.DailyCron;
 import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.Test;
@@ -35,6 +36,7 @@ import org.springframework.scheduling.annotation.Scheduled;
         properties = {"ha.task-store.type=jdbc", "management.endpoints.web.exposure.include=ha"})
 @Timeout(120)
 @ExtendWith(DailyCron.class)
+@Extended
 class ScheduledParentTest {
 
     static class Billing {

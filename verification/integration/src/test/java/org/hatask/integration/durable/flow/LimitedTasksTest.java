@@ -24,6 +24,7 @@ import org.hatask.integration.EngineAlone;
 import org.hatask.integration.Operator;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TasksInH2;
+import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
 import org.junit.jupiter.api.AfterEach;
@@ -173,6 +174,7 @@ class LimitedTasksTest {
     }
 
     @Test
+    @Extended
     void workThatOutlastsItsTimeoutKeepsItsSlot() {
         gate("stuck");
         tasks.prepare("flow.brief", "stuck").submit();
@@ -189,6 +191,7 @@ class LimitedTasksTest {
     }
 
     @Test
+    @Extended
     void aWaitForAChildUnderTheOwnExhaustedLimitEndsAtTheTimeout() {
         assertThat(tasks.result(tasks.prepare("flow.parent").submit().id(), Void.class))
                 .failsWithin(LONG)

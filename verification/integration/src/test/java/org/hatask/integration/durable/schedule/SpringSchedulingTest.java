@@ -13,6 +13,7 @@ import org.hatask.Retry;
 import org.hatask.TaskContext;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -28,6 +29,7 @@ import org.springframework.scheduling.config.ScheduledTaskHolder;
 
 /** Tests Spring's own scheduling in combination with HA tasks. */
 @Timeout(120)
+@Extended
 class SpringSchedulingTest {
 
     private static final List<Optional<Instant>> REPORTS = new CopyOnWriteArrayList<>();

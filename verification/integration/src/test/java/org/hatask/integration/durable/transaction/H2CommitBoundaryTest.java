@@ -191,6 +191,7 @@ class H2CommitBoundaryTest extends CommitBoundaryTest {
 
     @ParameterizedTest
     @MethodSource("springCases")
+    @Extended
     void theBoundaryFollowsTheRulesOfSpring(Case given) {
         theBoundary(given);
     }

@@ -13,6 +13,7 @@ import org.hatask.internal.autoconfigure.store.ClusterAccess;
 import org.hatask.internal.node.Engine;
 import org.hatask.spi.CandidateSupplier;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -60,6 +61,7 @@ class CoexistenceTest {
             AutoConfigurations.of(HaAutoConfiguration.class, HaCoordinationAutoConfiguration.class));
 
     @Test
+    @Extended
     void theRestClientUsesTheSameHttpClientAsWithout() {
         application.run(without ->
                 withStarter.run(with -> assertThat(requestFactory(with)).isEqualTo(requestFactory(without))));
@@ -185,6 +187,7 @@ class CoexistenceTest {
     }
 
     @Test
+    @Extended
     void aNodeIsInTheZoneOfTheLoadBalancedClientsUnlessItHasItsOwn() {
         WebApplicationContextRunner east = withStarter.withPropertyValues("spring.cloud.loadbalancer.zone=east");
 

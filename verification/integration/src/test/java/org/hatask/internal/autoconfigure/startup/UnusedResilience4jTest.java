@@ -18,6 +18,7 @@ import org.hatask.autoconfigure.HaAutoConfiguration;
 import org.hatask.autoconfigure.HaCoordinationAutoConfiguration;
 import org.hatask.integration.Boot;
 import org.hatask.support.EachGeneration;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ import org.springframework.context.annotation.Scope;
  * has the cases that need AspectJ.
  */
 @EachGeneration
+@Extended
 class UnusedResilience4jTest {
 
     private static final String CONFIGURED = "resilience4j.retry.configs.default.wait-duration=1ms";

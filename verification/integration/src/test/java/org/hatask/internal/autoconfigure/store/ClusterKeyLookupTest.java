@@ -17,6 +17,7 @@ import org.hatask.integration.TestNodes;
 import org.hatask.internal.autoconfigure.properties.HaProperties;
 import org.hatask.internal.autoconfigure.properties.SecretCheck;
 import org.hatask.internal.link.protocol.ClusterKeys;
+import org.hatask.support.Extended;
 import org.hatask.support.process.FreePorts;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -125,6 +126,7 @@ class ClusterKeyLookupTest {
     }
 
     @Test
+    @Extended
     void withSpringCloudsZooKeeperTheDevelopmentServerNeedsSingleMachine() {
         ApplicationContextRunner node = new ApplicationContextRunner()
                 .withUserConfiguration(Application.class)

@@ -24,6 +24,7 @@ import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,7 @@ class BulkChangeTest {
     }
 
     @Test
+    @Extended
     void thousandsOfTasksAreChangedOnceInBoundedChunks() {
         cancelInChunks(4_500);
     }

@@ -34,10 +34,12 @@ import org.hatask.internal.durable.watch.StandstillDetector;
 import org.hatask.internal.durable.worker.WorkerStatus;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.health.Verdict;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Runs the detector on a real store, in simulated time. No worker claims the runs, as if all slots were full. */
+@Extended
 class StalledSchedulesTest {
 
     private static final Timing OFTEN = Timing.atRate(Duration.ofSeconds(2));

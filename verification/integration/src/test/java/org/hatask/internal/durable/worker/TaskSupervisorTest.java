@@ -36,6 +36,7 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Extended;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -461,6 +462,7 @@ class TaskSupervisorTest {
     }
 
     @Test
+    @Extended
     void housekeepingDoesOneBatchPerRoundAndContinuesWhileWorkIsLeft() {
         List<String> ids = IntStream.range(0, Housekeeper.PRUNED_PER_ROUND + 7)
                 .mapToObj(i -> "old" + i)
