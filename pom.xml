@@ -453,6 +453,31 @@
         <test.forks>2</test.forks>
       </properties>
     </profile>
+    <!-- Runs the methods of each class in the random order of this seed, unless the class declares an order: mvn verify -Dorder.seed=7 -->
+    <profile>
+      <id>random-order</id>
+      <activation>
+        <property>
+          <name>order.seed</name>
+        </property>
+      </activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <systemPropertyVariables>
+                  <junit.jupiter.testmethod.order.default>org.junit.jupiter.api.MethodOrderer$Random</junit.jupiter.testmethod.order.default>
+                  <junit.jupiter.execution.order.random.seed>${order.seed}</junit.jupiter.execution.order.random.seed>
+                </systemPropertyVariables>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
     <!-- Adds the Javadoc and the bill of materials to the library. .ci/release-check builds with: -Dlibrary -Prelease -->
     <profile>
       <id>release</id>
