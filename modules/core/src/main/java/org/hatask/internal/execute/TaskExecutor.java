@@ -135,7 +135,7 @@ public final class TaskExecutor implements AutoCloseable {
         this.settings = settings;
         this.remoteAttemptSlots = new FairShares(settings.remoteSlots(/* light= */ false));
         this.lightAttemptSlots = new FairShares(settings.remoteSlots(/* light= */ true));
-        this.threads = new TaskPools(settings, nanoTime);
+        this.threads = new TaskPools(settings);
         this.attempts = new RunningAttempts(nanoTime);
         this.drains = new Drains(attempts.all(), nanoTime, idleSleep);
         this.admission = new Admission(self, mastership, masterAdmission, drains, waitLimit, this::isPaused);
@@ -531,8 +531,8 @@ public final class TaskExecutor implements AutoCloseable {
         return threads.load(taskName);
     }
 
-    /** Returns the tasks without a free slot, with the time since an attempt has last got one. */
-    public Map<String, Duration> fullTasks() {
+    /** Returns the tasks without a free slot. */
+    public List<String> fullTasks() {
         return threads.fullTasks();
     }
 

@@ -1,7 +1,6 @@
 package org.hatask.internal.health;
 
 import java.time.Duration;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the mean time of this node's recent calls of one task to one node. A finished call counts for between a half and a whole
@@ -27,7 +26,6 @@ final class CallTimes {
     private Period previous = new Period();
     private int running;
     private int startsUntilBlame;
-    private @Nullable Long lastSuccessAt;
 
     /** The timeouts since the last success. */
     private int timeouts;
@@ -57,10 +55,6 @@ final class CallTimes {
         sumOfStarts -= start;
     }
 
-    synchronized boolean hasSucceededSince(long time) {
-        return lastSuccessAt != null && lastSuccessAt - time > 0;
-    }
-
     /** Returns the number of timeouts since the last success, including this call. */
     synchronized int addTimeout(long start) {
         timingOutSince = timeouts == 0 ? start : timingOutSince;
@@ -82,7 +76,6 @@ final class CallTimes {
         if (succeeded) {
             current.successes++;
             waitingSince = now;
-            lastSuccessAt = now;
             timeouts = 0;
         }
     }

@@ -9,7 +9,7 @@ import org.hatask.internal.execute.RecentDurations;
 import org.hatask.internal.text.Durations;
 
 /**
- * Finds the hangs that the circuit breakers miss. If a task hangs on all nodes, each node excuses the others. If it hangs in all slots
+ * Finds the hangs that the circuit breakers miss. If a task hangs on all nodes, each node excuses the others. If it times out in all slots
  * of one node, that node gets too few calls for a verdict. A task that has never succeeded may simply be long, and never
  * counts. Times are monotonic nanoseconds. Thread-safe.
  */
@@ -62,21 +62,18 @@ final class HangingTasks {
         return longest != null && withoutSuccess > TIMES_LONGEST_CALL * longest.toNanos();
     }
 
-    /** Returns whether slots that are taken for this time can count as hanging. */
-    static boolean isLongEnough(Duration taken) {
-        return taken.compareTo(PATIENCE) >= 0;
-    }
-
     /** Returns whether the task has succeeded so recently that none of its calls is late. */
     boolean hasRecentSuccess(String task, long now) {
         Successes successes = successesByTask.get(task);
         return successes != null && now - successes.lastAt <= PATIENCE.toNanos();
     }
 
-    /** Returns whether a node hangs whose slots have all been taken for this time without a success, while the task succeeds elsewhere. */
+    /** Returns whether a node hangs whose calls have been timing out for this time without a success, while the task succeeds elsewhere. */
     boolean hangsOnOneNode(String task, Duration withoutSuccess, long now) {
         Successes successes = successesByTask.get(task);
-        if (!isLongEnough(withoutSuccess) || successes == null || now - successes.lastAt > PATIENCE.toNanos() / 2) {
+        if (withoutSuccess.compareTo(PATIENCE) < 0
+                || successes == null
+                || now - successes.lastAt > PATIENCE.toNanos() / 2) {
             return false;
         }
         Duration longest = successes.durations.percentile(100);

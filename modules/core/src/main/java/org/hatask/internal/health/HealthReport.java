@@ -1,8 +1,6 @@
 package org.hatask.internal.health;
 
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 
 /**
  * The health data from the latest heartbeat of a node with an open link.
@@ -11,18 +9,14 @@ import java.util.Map;
  * @param incarnation the incarnation of the node
  * @param overdue the tasks that still run on the node after their timeout
  * @param overloaded the tasks whose calls wait for a thread on the node, although their runs are not slow
- * @param full the tasks without a free slot on the node, with the time since an attempt has last got one
+ * @param full the tasks without a free slot on the node
  */
 public record HealthReport(
-        String nodeId,
-        String incarnation,
-        List<OverdueTask> overdue,
-        List<String> overloaded,
-        Map<String, Duration> full) {
+        String nodeId, String incarnation, List<OverdueTask> overdue, List<String> overloaded, List<String> full) {
 
     public HealthReport {
         overdue = List.copyOf(overdue);
         overloaded = List.copyOf(overloaded);
-        full = Map.copyOf(full);
+        full = List.copyOf(full);
     }
 }

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Predicate;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
@@ -81,9 +80,6 @@ final class NodeBreaker {
     private long idleSinceNanos;
 
     private long sickSinceNanos;
-    /** The task whose hanging slots have caused the current quarantine; null for other causes. */
-    private @Nullable String taskWithHangingSlots;
-
     private long lastReachedNanos;
 
     /** When the latest call that was slow by a comparison leaves the window. */
@@ -212,23 +208,6 @@ final class NodeBreaker {
         }
     }
 
-    /** Starts a quarantine that {@link #endQuarantineIf} can end early. */
-    synchronized void quarantineForSlots(String task, String reason) {
-        int before = generation;
-        quarantine(reason);
-        if (generation != before) {
-            taskWithHangingSlots = task;
-        }
-    }
-
-    /** Starts the probing if the slots that have caused the quarantine are free again. The hang may have been one long call. */
-    synchronized void endQuarantineIf(Predicate<String> hasStartedCalls) {
-        refresh();
-        if (taskWithHangingSlots != null && breakerState == State.OPEN && hasStartedCalls.test(taskWithHangingSlots)) {
-            update(breaker::transitionToHalfOpenState, null);
-        }
-    }
-
     synchronized void markReachable() {
         lastReachedNanos = nanoTime.getAsLong();
         setStatus(health, false);
@@ -263,7 +242,6 @@ final class NodeBreaker {
             return false;
         }
         generation++;
-        taskWithHangingSlots = null;
         probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
         idleSinceNanos = nanoTime.getAsLong();
         sickSinceNanos = before == State.CLOSED ? idleSinceNanos : sickSinceNanos;

@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -29,7 +28,6 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.health.NodeBreaker.StatusWithReason;
 import org.hatask.internal.supervision.IdleSleep;
-import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,7 +147,7 @@ public final class NodeHealth implements NodeHealthGate {
     @Override
     public boolean isFull(Node node, String task) {
         HealthReport report = lastReports.get(node.incarnation());
-        return report != null && report.full().containsKey(task);
+        return report != null && report.full().contains(task);
     }
 
     private List<Node> onlyReachable(List<Node> nodes) {
@@ -388,7 +386,6 @@ public final class NodeHealth implements NodeHealthGate {
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         lastReports = latest;
         checkCalls(latest, now);
-        latest.values().forEach(report -> checkSlots(report, now));
         attribution.forgetHangs(task -> hangingTasks.hasRecentSuccess(task, now));
         updateAttribution(findHangingCalls(now), List.of(), latest.values(), now);
         breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
@@ -437,25 +434,6 @@ public final class NodeHealth implements NodeHealthGate {
             }
         }
         overloads = found;
-    }
-
-    /** Quarantines a node on which all slots of a task hang, whichever callers have sent those calls. */
-    private void checkSlots(HealthReport report, long now) {
-        NodeBreaker breaker = breakers.get(report.incarnation());
-        if (breaker == null) {
-            return;
-        }
-        breaker.endQuarantineIf(task -> !HangingTasks.isLongEnough(report.full().getOrDefault(task, Duration.ZERO)));
-        report.full().forEach((task, time) -> {
-            if (hangingTasks.hangsOnOneNode(task, time, now)
-                    && !breaker.times(task).hasSucceededSince(now - TimeUnit.NANOSECONDS.convert(time))) {
-                breaker.quarantineForSlots(
-                        task,
-                        "all slots of task " + task + " have been taken for "
-                                + Durations.format(Duration.ofSeconds(time.toSeconds()))
-                                + ", while the task succeeds on other nodes. If such long calls are normal, set the task's slowAfter");
-            }
-        });
     }
 
     /** Returns the late calls of the tasks that hang on several nodes. The {@link MasterTaskWatch} checks {@code MASTER} tasks. */

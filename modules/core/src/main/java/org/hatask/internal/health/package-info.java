@@ -15,8 +15,8 @@
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
  *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}), and no call is slow
- *           while calls wait for slots ({@code SlotUse}). Or all slots of a task hang ({@code HangingTasks}). Or an
- *           operator has forced the circuit breaker open.
+ *           while calls wait for slots ({@code SlotUse}). Or the calls in all slots of a task keep timing out ({@code
+ *           HangingTasks}). Or an operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
  *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
  *   <tr><th>probing ({@code NodeBreaker})

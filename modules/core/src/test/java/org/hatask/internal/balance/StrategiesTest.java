@@ -208,7 +208,7 @@ class StrategiesTest {
                 Stream.of(taskIds).map(id -> new RunningTask("x", id, 0)).toList(),
                 List.of(),
                 List.of(),
-                Map.of(),
+                List.of(),
                 0);
     }
 

@@ -174,7 +174,6 @@ final class SimulatedFleet {
         private final Set<Job> unanswered = new LinkedHashSet<>();
         private Node node;
         private State state = State.ABSENT;
-        private long lastStart;
         private long freeSince;
         private HealthReport report;
 
@@ -268,8 +267,7 @@ final class SimulatedFleet {
         private void sendHeartbeat() {
             if (state != State.FROZEN) {
                 List<String> overloaded = queue.isEmpty() ? List.of() : List.of(task.name());
-                Map<String, Duration> full =
-                        running.size() < slots ? Map.of() : Map.of(task.name(), Duration.ofNanos(now - lastStart));
+                List<String> full = running.size() < slots ? List.of() : List.of(task.name());
                 report = new HealthReport(node.id(), node.incarnation(), List.of(), overloaded, full);
             }
         }
@@ -308,7 +306,6 @@ final class SimulatedFleet {
             while (isWorking() && running.size() < slots && !queue.isEmpty()) {
                 Job job = queue.remove();
                 running.add(job);
-                lastStart = now;
                 job.call.startedOn.add(this);
                 job.call.waitingSince = null;
                 after((long) (job.call.duration * slowness), () -> {

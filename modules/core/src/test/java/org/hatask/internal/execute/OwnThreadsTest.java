@@ -205,7 +205,7 @@ class OwnThreadsTest {
         CompletableFuture<Outcome> waiting =
                 executor.submitLocal(attempt("render", 0).observedBy(Trace.NONE, ofWaiting), blocks);
         assertThat(executor.fullTasks())
-                .containsOnlyKeys(Tasks.of(StudioBean.class, "render").name());
+                .containsExactly(Tasks.of(StudioBean.class, "render").name());
 
         for (int reports : new int[] {1, 2}) {
             nanos.addAndGet(SlotListener.WAIT_REPORT_INTERVAL.toNanos());

@@ -10,7 +10,6 @@ import static org.hatask.internal.health.HealthFixture.TIMED_OUT;
 
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Stream;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
@@ -211,7 +210,7 @@ class BatchFailureDetectionTest {
     }
 
     private HealthReport report(String id, OverdueTask... overdue) {
-        return new HealthReport(id, fixture.node(id).incarnation(), List.of(overdue), List.of(), Map.of());
+        return new HealthReport(id, fixture.node(id).incarnation(), List.of(overdue), List.of(), List.of());
     }
 
     private static OverdueTask overdue(String taskId, String node, long millis) {

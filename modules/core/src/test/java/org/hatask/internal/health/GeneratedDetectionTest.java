@@ -3,6 +3,7 @@ package org.hatask.internal.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -85,8 +86,6 @@ class GeneratedDetectionTest {
     }
 
     private static final List<String> WITH_SLOTS = List.of("future", "oneSlot", "fourSlots");
-    private static final List<String> WITH_SLOTS_AND_ANY_TIMEOUT =
-            List.of("future", "oneSlot", "fourSlots", "shortTimeout", "longerTimeout", "longTimeout");
 
     private record RunningCall(AttemptPermit permit, long end) {}
 
@@ -179,8 +178,23 @@ class GeneratedDetectionTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aNodeWhoseSlotsAllHangIsFoundUnderAnyLoadAndNoOther(long seed) {
-        SlotSimulation simulation = withSlots(seed, WITH_SLOTS_AND_ANY_TIMEOUT);
+    void oneLongCallInTheOnlySlotMakesNoNodeSick(long seed) {
+        SlotSimulation simulation = withSlots(seed, List.of("oneSlot"));
+        double rate = rateFor(oneOf(List.of(0.2, 0.9)), simulation, 2000);
+        simulation.millis = node -> around(2000);
+        simulation.load(70, rate, random);
+
+        Queue<Double> longCalls = new ArrayDeque<>(List.of(100_000.0));
+        simulation.millis = node -> longCalls.isEmpty() ? around(2000) : longCalls.remove();
+        simulation.load(180, rate, random);
+
+        assertThat(fixture.changes).isEmpty();
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aNodeWhoseCallsTimeOutInAllSlotsIsFoundUnderAnyLoadAndNoOther(long seed) {
+        SlotSimulation simulation = withSlots(seed, List.of("shortTimeout", "longerTimeout", "longTimeout"));
         int millis = oneOf(List.of(300, 2000));
         double rate = rateFor(oneOf(List.of(0.2, 0.9, 1.1)), simulation, millis);
         String bad = oneOf(ids());

@@ -16,7 +16,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import org.hatask.internal.definition.TaskDefinition;
@@ -88,7 +87,7 @@ class OnlineFailureDetectionTest {
         for (String id : ids) {
             fixture.reports.put(
                     id,
-                    new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name()), Map.of()));
+                    new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name()), List.of()));
         }
     }
 
@@ -142,22 +141,10 @@ class OnlineFailureDetectionTest {
         fixture.advanceSeconds(2);
 
         calls.forEach(AttemptPermit::abandon);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(next.name()), Map.of()));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(next.name()), List.of()));
 
         assertThat(fixture.advanceSeconds(1).health.overload(fixture.node("n2")).reason())
                 .contains(next.name());
-    }
-
-    @Test
-    void theQuarantineForHangingSlotsEndsAsSoonAsASlotIsFree() {
-        Map<String, Duration> full = Map.of(QUOTE.name(), Duration.ofSeconds(61));
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(), full));
-        fixture.calls(1, "n1", USUAL, SUCCEEDED);
-        assertThat(fixture.advanceSeconds(1).advanceSeconds(1).status("n2")).isEqualTo(SICK);
-
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(), Map.of()));
-
-        assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(BreakerStatus.PROBING);
     }
 
     @Test
@@ -168,7 +155,7 @@ class OnlineFailureDetectionTest {
         }
         // The heartbeat with the report arrives after the calls have become slow.
         fixture.advanceSeconds(2);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(task.name()), Map.of()));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(task.name()), List.of()));
 
         assertThat(fixture.advanceSeconds(20).changes).isEmpty();
         assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();

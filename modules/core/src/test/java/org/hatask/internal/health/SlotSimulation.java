@@ -2,7 +2,6 @@ package org.hatask.internal.health;
 
 import java.time.Duration;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
@@ -30,7 +29,6 @@ final class SlotSimulation {
     private final TaskDefinition task;
     private final QueuedCalls calls;
     private final Queue<Running> running = new PriorityQueue<>(Comparator.comparingLong(Running::end));
-    private final Map<Node, Long> lastStarts = new HashMap<>();
 
     SlotSimulation(HealthFixture fixture, TaskDefinition task) {
         this.fixture = fixture;
@@ -85,8 +83,7 @@ final class SlotSimulation {
     private void report(Node node) {
         long taken =
                 running.stream().filter(each -> each.call().node().equals(node)).count();
-        Map<String, Duration> full =
-                taken < slots ? Map.of() : Map.of(task.name(), Duration.ofNanos(fixture.nanos - lastStarts.get(node)));
+        List<String> full = taken < slots ? List.of() : List.of(task.name());
         fixture.reports.put(node.id(), new HealthReport(node.id(), node.incarnation(), List.of(), List.of(), full));
     }
 
@@ -95,7 +92,6 @@ final class SlotSimulation {
         while ((call = calls.startNext(fixture.members, fixture.nanos)) != null) {
             long nanos = (long) (millis.applyAsDouble(call.node().id()) * 1_000_000);
             running.add(new Running(call, Math.min(fixture.nanos + nanos, call.deadline())));
-            lastStarts.put(call.node(), fixture.nanos);
         }
     }
 }

@@ -8,7 +8,6 @@ import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
@@ -290,7 +289,7 @@ class SlowerThanElsewhereTest {
     void aTaskWhoseSlotsAllHangIsSickAlthoughItsCallsWaitedForAThreadAtFirst() {
         load(60, node -> 100);
         for (String node : List.of("n1", "n2")) {
-            fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(), List.of(task.name()), Map.of()));
+            fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(), List.of(task.name()), List.of()));
         }
         load(30, node -> HANG_MILLIS);
         // From now on, the nodes report no overload, because their runs are slow.

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -23,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class RoundTripTest {
 
     private static final NodeReport REPORT =
-            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), Map.of(), 0);
+            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), List.of(), 0);
 
     private final List<Duration> measured = new CopyOnWriteArrayList<>();
 

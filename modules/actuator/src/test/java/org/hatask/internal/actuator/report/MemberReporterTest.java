@@ -7,7 +7,6 @@ import static org.mockito.Mockito.when;
 
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.OperatorCommands;
@@ -31,7 +30,7 @@ class MemberReporterTest {
     }
 
     private static LinkInfo link(long epoch, long reportedAt, long lastSeen) {
-        NodeReport report = new NodeReport(reportedAt, 0, 0, 0, 0, List.of(), List.of(), List.of(), Map.of(), epoch);
+        NodeReport report = new NodeReport(reportedAt, 0, 0, 0, 0, List.of(), List.of(), List.of(), List.of(), epoch);
         return new LinkInfo("n2", "b", true, Instant.EPOCH, 0, 0, Instant.ofEpochMilli(lastSeen), report);
     }
 }

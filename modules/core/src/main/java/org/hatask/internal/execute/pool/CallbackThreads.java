@@ -21,7 +21,7 @@ public final class CallbackThreads implements Executor, AutoCloseable {
             EngineThreads.numbered("ha-callback-"));
 
     /** Wakes one thread at a time, so that a burst of short jobs does not start a thread for each job. */
-    private final FairPool jobs = new FairPool(Integer.MAX_VALUE, threads, true, System::nanoTime);
+    private final FairPool jobs = new FairPool(Integer.MAX_VALUE, threads, true);
 
     @Override
     public void execute(Runnable job) {

@@ -1,6 +1,5 @@
 package org.hatask.internal.execute.pool;
 
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -9,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.LongSupplier;
-import java.util.stream.Collectors;
 import org.hatask.internal.supervision.Untraced;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,13 +35,11 @@ public final class FairPool {
     private final ThreadLocal<@Nullable PoolJob> currentJob = new ThreadLocal<>();
 
     private volatile int waitingCount;
-    private long lastStartNanos;
     private boolean isWakingThread;
     private boolean closed;
 
     private final Executor threads;
     private final boolean reuseThreads;
-    private final LongSupplier nanoTime;
 
     /** A job that occupies a slot. */
     private static final class PoolJob {
@@ -64,11 +59,10 @@ public final class FairPool {
      * @param threads must run each command immediately
      * @param reuseThreads whether a thread continues with the next job instead of ending
      */
-    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads, LongSupplier nanoTime) {
+    FairPool(int maxThreadsPerTask, Executor threads, boolean reuseThreads) {
         this.slots = new FairShares(maxThreadsPerTask);
         this.threads = threads;
         this.reuseThreads = reuseThreads;
-        this.nanoTime = nanoTime;
     }
 
     /**
@@ -108,11 +102,10 @@ public final class FairPool {
         }
     }
 
-    /** Returns the tasks without a free slot, with the time since the last start of a job. All running jobs are at least that old. */
-    Map<String, Duration> fullTasks() {
+    /** Returns the tasks without a free slot. */
+    List<String> fullTasks() {
         synchronized (queuesByTask) {
-            Duration sinceLastStart = Duration.ofNanos(nanoTime.getAsLong() - lastStartNanos);
-            return slots.exhaustedTasks().stream().collect(Collectors.toMap(task -> task, task -> sinceLastStart));
+            return slots.exhaustedTasks();
         }
     }
 
@@ -247,7 +240,6 @@ public final class FairPool {
                 Deque<Runnable> queue = entry.getValue();
                 PoolJob job = new PoolJob(task, queue.getFirst());
                 slots.forceAcquire(task);
-                lastStartNanos = nanoTime.getAsLong();
                 queue.removeFirst();
                 waitingCount--;
                 queuesByTask.remove(task);

@@ -2,7 +2,6 @@ package org.hatask.internal.execute.pool;
 
 import java.time.Duration;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -12,11 +11,9 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongSupplier;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.Untraced;
-import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,14 +48,12 @@ public final class TaskPools {
     }
 
     private final ExecutorSettings settings;
-    private final LongSupplier nanoTime;
     private final ExecutorService threads;
     private final Map<PoolKey, FairPool> pools = new ConcurrentHashMap<>();
     private boolean closed;
 
-    public TaskPools(ExecutorSettings settings, LongSupplier nanoTime) {
+    public TaskPools(ExecutorSettings settings) {
         this.settings = settings;
-        this.nanoTime = nanoTime;
         boolean virtual = settings.virtualThreads();
         // Virtual threads are cheap to create, so they are not reused.
         this.threads = new ThreadPoolExecutor(
@@ -103,8 +98,7 @@ public final class TaskPools {
     }
 
     private synchronized FairPool create(PoolKey key) {
-        FairPool pool =
-                pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads(), nanoTime));
+        FairPool pool = pools.computeIfAbsent(key, k -> new FairPool(size(k), threads, !settings.virtualThreads()));
         if (closed) {
             pool.close();
         }
@@ -141,12 +135,12 @@ public final class TaskPools {
         return pools.values();
     }
 
-    /** Returns the tasks that have no free slot in one of their pools, with the time since that pool has started a job. */
-    public Map<String, Duration> fullTasks() {
-        Map<String, Duration> full = new HashMap<>();
-        pools.values()
-                .forEach(pool -> pool.fullTasks().forEach((task, time) -> full.merge(task, time, Durations::max)));
-        return full;
+    /** Returns the tasks that have no free slot in one of their pools. */
+    public List<String> fullTasks() {
+        return pools.values().stream()
+                .flatMap(pool -> pool.fullTasks().stream())
+                .distinct()
+                .toList();
     }
 
     /** Returns the highest {@linkplain FairPool#load load} of the task in any pool. */

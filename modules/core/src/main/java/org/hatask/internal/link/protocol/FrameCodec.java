@@ -3,10 +3,8 @@ package org.hatask.internal.link.protocol;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.hatask.internal.cluster.Partition;
@@ -144,12 +142,10 @@ public final class FrameCodec {
                     .putBlock(encodeName(entry.nodeId(), MAX_NODE_ID, "node id"))
                     .putLong(entry.runningMillis());
         }
-        out.putShort(report.overloaded().size());
-        report.overloaded().forEach(task -> out.putBlock(encodeName(task, MAX_NAME, "task name")));
-        out.putShort(report.full().size());
-        report.full()
-                .forEach((task, time) ->
-                        out.putBlock(encodeName(task, MAX_NAME, "task name")).putLong(time.toMillis()));
+        for (List<String> tasks : List.of(report.overloaded(), report.full())) {
+            out.putShort(tasks.size());
+            tasks.forEach(task -> out.putBlock(encodeName(task, MAX_NAME, "task name")));
+        }
         return out.putLong(report.epoch()).toFrame(HEARTBEAT);
     }
 
@@ -283,15 +279,8 @@ public final class FrameCodec {
             overdue.add(new OverdueTask(
                     readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
         }
-        List<String> overloaded = new ArrayList<>();
-        int overloadedCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overloaded tasks");
-        while (overloaded.size() < overloadedCount) {
-            overloaded.add(readString(in, MAX_NAME));
-        }
-        Map<String, Duration> full = new HashMap<>();
-        for (int left = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of full tasks"); left > 0; left--) {
-            full.put(readString(in, MAX_NAME), Duration.ofMillis(in.getLong()));
-        }
+        List<String> overloaded = readTaskNames(in, "number of overloaded tasks");
+        List<String> full = readTaskNames(in, "number of full tasks");
         long epoch = in.getLong();
         Frame.RoundTripTimestamps timestamps = new Frame.RoundTripTimestamps(in.getLong(), in.getLong(), in.getLong());
         // Skip the fields that a later version may append.
@@ -299,6 +288,15 @@ public final class FrameCodec {
         return new Frame.Heartbeat(
                 new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, epoch),
                 timestamps);
+    }
+
+    private static List<String> readTaskNames(ByteBuffer in, String countName) throws MalformedFrameException {
+        List<String> tasks = new ArrayList<>();
+        int count = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, countName);
+        while (tasks.size() < count) {
+            tasks.add(readString(in, MAX_NAME));
+        }
+        return tasks;
     }
 
     private static Signal decodeSignal(ByteBuffer in) throws MalformedFrameException {

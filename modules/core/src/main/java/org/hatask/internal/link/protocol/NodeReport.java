@@ -2,10 +2,7 @@ package org.hatask.internal.link.protocol;
 
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
-import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Collectors;
 import org.hatask.internal.health.OverdueTask;
 
 /**
@@ -20,7 +17,7 @@ import org.hatask.internal.health.OverdueTask;
  * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
  * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
  *     {@value #MAX_RUNNING}
- * @param full the tasks without a free slot, with the time since an attempt has last got one, truncated to {@value #MAX_RUNNING}
+ * @param full the tasks without a free slot, truncated to {@value #MAX_RUNNING}
  * @param epoch the epoch in which the node holds a valid master lease, 0 if the node is not master, or negative if not
  *     reported
  */
@@ -33,7 +30,7 @@ public record NodeReport(
         List<RunningTask> running,
         List<OverdueTask> overdue,
         List<String> overloaded,
-        Map<String, Duration> full,
+        List<String> full,
         long epoch) {
 
     static final long UNKNOWN_EPOCH = -1;
@@ -45,9 +42,7 @@ public record NodeReport(
         running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
         overdue = List.copyOf(overdue.size() > MAX_RUNNING ? overdue.subList(0, MAX_RUNNING) : overdue);
         overloaded = overloaded.stream().limit(MAX_RUNNING).toList();
-        full = full.entrySet().stream()
-                .limit(MAX_RUNNING)
-                .collect(Collectors.toUnmodifiableMap(Map.Entry::getKey, Map.Entry::getValue));
+        full = full.stream().limit(MAX_RUNNING).toList();
     }
 
     /**
@@ -71,7 +66,7 @@ public record NodeReport(
                 running,
                 overdue,
                 List.of(),
-                Map.of(),
+                List.of(),
                 UNKNOWN_EPOCH);
     }
 
@@ -81,7 +76,7 @@ public record NodeReport(
                 uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, newEpoch);
     }
 
-    public NodeReport withBusyTasks(List<String> overloadedTasks, Map<String, Duration> fullTasks) {
+    public NodeReport withBusyTasks(List<String> overloadedTasks, List<String> fullTasks) {
         return new NodeReport(
                 uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloadedTasks, fullTasks, epoch);
     }

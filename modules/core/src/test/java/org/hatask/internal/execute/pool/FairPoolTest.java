@@ -26,7 +26,7 @@ class FairPoolTest {
     private final CountDownLatch leave = new CountDownLatch(1);
     private final List<String> done = new CopyOnWriteArrayList<>();
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final FairPool pool = new FairPool(2, threads, true, System::nanoTime);
+    private final FairPool pool = new FairPool(2, threads, true);
 
     @AfterEach
     void close() {
@@ -159,7 +159,7 @@ class FairPoolTest {
     @Extended
     void aPoolClosedAtAnyMomentExecutesOrReturnsAllAcceptedWork() throws InterruptedException {
         for (int i = 0; i < 500; i++) {
-            FairPool closing = new FairPool(2, threads, true, System::nanoTime);
+            FairPool closing = new FairPool(2, threads, true);
             AtomicInteger executed = new AtomicInteger();
             AtomicInteger taken = new AtomicInteger();
             CountDownLatch enough = new CountDownLatch(i % 50);
@@ -189,7 +189,7 @@ class FairPoolTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void anErrorCostsNoSlot(boolean reuseThreads) {
-        FairPool failing = new FairPool(1, threads, reuseThreads, System::nanoTime);
+        FairPool failing = new FairPool(1, threads, reuseThreads);
         for (int i = 0; i < 3; i++) {
             failing.execute("a", () -> {
                 throw new OutOfMemoryError("from the test");
@@ -211,8 +211,7 @@ class FairPoolTest {
                     }
                     threads.execute(work);
                 },
-                true,
-                System::nanoTime);
+                true);
         starved.execute("a", () -> done.add("later"));
 
         starved.resume();

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -42,7 +41,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), Map.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), List.of(), -1),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -54,7 +53,7 @@ class FrameCodecTest {
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
                                 List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
                                 List.of("a", "ü"),
-                                Map.of("ü", Duration.ofSeconds(61)),
+                                List.of("ü"),
                                 7),
                         new Frame.RoundTripTimestamps(1, 2, 3)),
                 new Frame.GoAway(),
@@ -164,7 +163,7 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), Map.of(), 8),
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), List.of(), 8),
                 new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 

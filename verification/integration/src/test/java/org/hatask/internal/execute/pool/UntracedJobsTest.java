@@ -37,7 +37,7 @@ class UntracedJobsTest {
     @Test
     void theJobsOfAPoolAreNotInTheTraceOfTheCallerThatWokeTheThread() {
         Queue<Runnable> wokenThreads = new ArrayDeque<>();
-        FairPool pool = new FairPool(1, Context.taskWrapping(wokenThreads::add), true, System::nanoTime);
+        FairPool pool = new FairPool(1, Context.taskWrapping(wokenThreads::add), true);
         MDC.put("traceId", "request");
         REQUEST.wrap((Runnable) () -> pool.execute("report", this::recordTrace)).run();
         pool.execute("report", this::recordTrace);
