@@ -273,6 +273,13 @@ final class CallQueue {
             free(Outcome.OutcomeKind.SUCCEEDED, nanoTime.getAsLong());
         }
 
+        /** Frees a place to which no attempt was sent. Wakes no call, because the searching call would wake itself again and again. */
+        void releaseUnused() {
+            synchronized (CallQueue.this) {
+                window.free(waiting > 0);
+            }
+        }
+
         void finish(Outcome outcome, long now) {
             if (outcome.showsDuration()) {
                 waitLimit.recordRun(node.incarnation(), Math.max(0, now - runningSince), now);

@@ -53,11 +53,15 @@ final class CallReporter {
 
     /** Reports the start of an attempt, and returns the action that sends the attempt. */
     Action.SendAttempt startAttempt(
-            NodeSelector.Selection selection, CallQueue.@Nullable Place place, Attempt attempt, Node self, long now) {
-        Node node = selection.node();
+            Node node,
+            NodeHealthGate.AttemptPermit permit,
+            CallQueue.@Nullable Place place,
+            Attempt attempt,
+            Node self,
+            long now) {
         AttemptObserver attemptObserver = observer.attemptStarted(node, attempt, node.isSameProcessAs(self));
         Attempt traced = attempt.observedBy(attemptObserver.trace(), place);
-        running = new RunningAttempt(traced, selection.permit(), place, attemptObserver, now);
+        running = new RunningAttempt(traced, permit, place, attemptObserver, now);
         return new Action.SendAttempt(node, traced);
     }
 

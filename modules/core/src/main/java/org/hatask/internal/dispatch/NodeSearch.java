@@ -18,6 +18,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
+import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 
@@ -104,15 +105,11 @@ final class NodeSearch {
         }
         List<Node> availableNodes = selector.remainingInRound(capableNodes, window.deadline(), now);
         if (!availableNodes.isEmpty()) {
+            boolean needsPlace = hasSlots(capableNodes);
             Attempt attempt = call.attempt(view, number, window.deadline());
-            Action action = null;
-            if (hasSlots(capableNodes) && (inTime || ticket.hasWaited())) {
-                action = offerToFreeSlot(selector.preferred(availableNodes), capableNodes, attempt, reporter, now);
-            } else if (inTime) {
-                NodeSelector.Selection selection =
-                        selector.select(selector.preferred(availableNodes), false, capableNodes, attempt, now);
-                action = selection == null ? null : send(selection, null, attempt, reporter, now);
-            }
+            Action action = inTime || (needsPlace && ticket.hasWaited())
+                    ? offer(selector.preferred(availableNodes), capableNodes, needsPlace, attempt, reporter, now)
+                    : null;
             if (action != null) {
                 return action;
             }
@@ -130,26 +127,49 @@ final class NodeSearch {
         return task.placement().takesAnyNode() && capableNodes.stream().allMatch(node -> node.slotsOf(task.name()) > 0);
     }
 
-    /** Sends the attempt to a preferred node with room, or waits for one. Returns null if the load balancer rejects all nodes. */
-    private @Nullable Action offerToFreeSlot(
-            List<Node> preferredNodes, List<Node> capableNodes, Attempt attempt, CallReporter reporter, long now) {
-        List<Node> inTime = ticket.inTime(preferredNodes, window.deadline(), now);
+    /**
+     * Sends the attempt to a preferred node with room, or waits for one. The last remaining node is used regardless of its circuit breaker,
+     * unless the call can wait for a full one. Returns null if the load balancer rejects all nodes.
+     *
+     * @param needsPlace false if the call always has room. The attempt then gets no place, so that the rules for an overloaded node apply
+     */
+    private @Nullable Action offer(
+            List<Node> preferredNodes,
+            List<Node> capableNodes,
+            boolean needsPlace,
+            Attempt attempt,
+            CallReporter reporter,
+            long now) {
+        List<Node> inTime = needsPlace ? ticket.inTime(preferredNodes, window.deadline(), now) : preferredNodes;
         if (inTime.isEmpty()) {
             return call.rejected(
                     call.label() + " was not executed: after a wait of " + waitedText(now)
                             + " for a free slot, the call had too little time left to finish. Make fewer calls, add nodes, or raise the task's timeout or its slots.");
         }
-        List<Node> withRoom = ticket.withRoom(inTime, selector.recentlyLeftNodes(now), now);
+        List<Node> withRoom = needsPlace ? ticket.withRoom(inTime, selector.recentlyLeftNodes(now), now) : inTime;
         boolean othersAreFull = withRoom.size() < preferredNodes.size();
-        NodeSelector.Selection selection = selector.select(withRoom, othersAreFull, capableNodes, attempt, now);
-        if (selection != null) {
-            CallQueue.Place place = ticket.tryOccupy(selection.node(), selector.usableNodes(), now);
-            if (place == null) {
-                selection.permit().abandon();
-                return offerToFreeSlot(preferredNodes, capableNodes, attempt, reporter, now);
+        while (!withRoom.isEmpty()) {
+            Node node = target.choose(withRoom);
+            if (node == null) {
+                break;
             }
-            selection.permit().follow(place);
-            return send(selection, place, attempt, reporter, now);
+            CallQueue.Place place = needsPlace ? ticket.tryOccupy(node, selector.usableNodes(), now) : null;
+            if (needsPlace && place == null) {
+                othersAreFull = true;
+            } else {
+                boolean anyway = withRoom.size() == 1 && !othersAreFull;
+                AttemptPermit permit = environment.verdict().breakers().startAttempt(node, attempt, place, anyway, now);
+                if (permit != null) {
+                    selector.startTrialIfDue(node, capableNodes);
+                    ticket.leave();
+                    lastOfferNanos = now;
+                    Node self = environment.view().get().self();
+                    return reporter.startAttempt(node, permit, place, attempt, self, now);
+                } else if (place != null) {
+                    place.releaseUnused();
+                }
+            }
+            withRoom = RoleRouter.filter(withRoom, other -> !other.isSameProcessAs(node));
         }
         if (!othersAreFull) {
             return null;
@@ -159,18 +179,6 @@ final class NodeSearch {
         }
         selector.startRound();
         return waitInQueue(Durations.min(CallQueue.POLL_INTERVAL, Duration.ofNanos(window.deadline() - now)), now);
-    }
-
-    private Action send(
-            NodeSelector.Selection selection,
-            CallQueue.@Nullable Place place,
-            Attempt attempt,
-            CallReporter reporter,
-            long now) {
-        ticket.leave();
-        lastOfferNanos = now;
-        return reporter.startAttempt(
-                selection, place, attempt, environment.view().get().self(), now);
     }
 
     private Action waitInQueue(Duration atMost, long now) {

@@ -12,23 +12,18 @@ import org.hatask.Role;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.Verdict;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the node for each attempt of one {@link Execution}, by the health of the nodes and by their responses to this call. Healthy nodes
+ * Selects the nodes for each attempt of one {@link Execution}, by the health of the nodes and by their responses to this call. Healthy nodes
  * come first, and among them the nodes that have not been tried. Not thread-safe.
  */
 final class NodeSelector {
-
-    /** A node whose circuit breaker has permitted an attempt. */
-    record Selection(Node node, NodeHealthGate.AttemptPermit permit) {}
 
     private final TaskDefinition task;
     private final Target target;
@@ -112,30 +107,11 @@ final class NodeSelector {
         return nodes.stream().filter(node -> !skippedNodes.contains(node.incarnation()) || isBusy(node));
     }
 
-    /**
-     * Selects a node whose circuit breaker permits the attempt. The last remaining node is used regardless of its breaker, unless the call
-     * can wait for a full one. Returns null if no node is selected.
-     *
-     * @param nodes the {@link #preferred} nodes that have room
-     */
-    @Nullable
-    Selection select(List<Node> nodes, boolean othersAreFull, List<Node> capableNodes, Attempt attempt, long now) {
-        for (List<Node> remainingNodes = nodes; !remainingNodes.isEmpty(); ) {
-            Node node = target.choose(remainingNodes);
-            if (node == null) {
-                return null;
-            }
-            NodeHealthGate.AttemptPermit permit =
-                    verdict.breakers().startAttempt(node, attempt, remainingNodes.size() == 1 && !othersAreFull, now);
-            if (permit != null) {
-                if (ask(node, capableNodes) == Verdict.Answer.TRIAL) {
-                    verdict.startTrial(node, task);
-                }
-                return new Selection(node, permit);
-            }
-            remainingNodes = without(remainingNodes, Set.of(node.incarnation()));
+    /** Uses up the node's trial, if the attempt that goes there is one. */
+    void startTrialIfDue(Node node, List<Node> capableNodes) {
+        if (ask(node, capableNodes) == Verdict.Answer.TRIAL) {
+            verdict.startTrial(node, task);
         }
-        return null;
     }
 
     /** Returns the best of the available nodes by their circuit breakers, and by the earlier attempts. Is never empty. */

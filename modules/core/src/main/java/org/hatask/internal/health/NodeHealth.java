@@ -166,13 +166,14 @@ public final class NodeHealth implements NodeHealthGate {
     }
 
     @Override
-    public @Nullable AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now) {
+    public @Nullable AttemptPermit startAttempt(
+            Node node, Attempt attempt, @Nullable SlotUse slotUse, boolean anyway, long now) {
         NodeBreaker breaker = breaker(node);
         int generation = breaker.acquire(anyway);
         if (generation == NodeBreaker.DENIED) {
             return null;
         }
-        TrackedCall call = new TrackedCall(breaker, attempt, generation, now);
+        TrackedCall call = new TrackedCall(breaker, attempt, slotUse, generation, now);
         call.times.addRunning(now);
         callsInFlight.add(call);
         idleSleep.wake();
@@ -199,6 +200,7 @@ public final class NodeHealth implements NodeHealthGate {
 
         private final NodeBreaker breaker;
         private final Attempt attempt;
+        private final @Nullable SlotUse slotUse;
         private final int generation;
         private final long startNanos;
         private final long slowAfterNanos;
@@ -208,17 +210,16 @@ public final class NodeHealth implements NodeHealthGate {
         /** The start of the time that can make the call slow, which is after any overload. */
         private volatile long countedSinceNanos;
 
-        private volatile @Nullable SlotUse slotUse;
-
         /** Whether other calls have waited at this caller during this call. A weak node's calls outlast the queue of a fan-out. */
         private volatile boolean othersHaveWaited;
 
         /** Whether the task has hung on several nodes during this call. */
         private volatile boolean taskHasHung;
 
-        TrackedCall(NodeBreaker breaker, Attempt attempt, int generation, long startNanos) {
+        TrackedCall(NodeBreaker breaker, Attempt attempt, @Nullable SlotUse slotUse, int generation, long startNanos) {
             this.breaker = breaker;
             this.attempt = attempt;
+            this.slotUse = slotUse;
             this.generation = generation;
             this.startNanos = startNanos;
             this.countedSinceNanos = startNanos;
@@ -226,23 +227,16 @@ public final class NodeHealth implements NodeHealthGate {
             this.times = breaker.times(attempt.task().name());
         }
 
-        @Override
-        public void follow(SlotUse use) {
-            slotUse = use;
-        }
-
         /** Returns the time that can make the call slow. */
         long countedNanos(long now) {
-            SlotUse use = slotUse;
-            return Math.max(0, now - (use == null ? countedSinceNanos : use.runningSince()));
+            return Math.max(0, now - (slotUse == null ? countedSinceNanos : slotUse.runningSince()));
         }
 
         /** Returns whether the call shows nothing about the speed of its node. While all nodes are full, a weak node is better than none. */
         boolean isPartOfBacklog() {
-            SlotUse use = slotUse;
-            return use != null
+            return slotUse != null
                     && !attempt.task().direct().slowAfterIsSet()
-                    && (use.hasWaited() || othersHaveWaited || use.waitingCalls() > 0);
+                    && (slotUse.hasWaited() || othersHaveWaited || slotUse.waitingCalls() > 0);
         }
 
         @Override
@@ -305,9 +299,8 @@ public final class NodeHealth implements NodeHealthGate {
                     && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos()) {
                 return true;
             }
-            SlotUse use = slotUse;
-            return use != null
-                    && times.addTimeout(now - countedNanos(now)) >= use.slots()
+            return slotUse != null
+                    && times.addTimeout(now - countedNanos(now)) >= slotUse.slots()
                     && hangingTasks.hangsOnOneNode(attempt.task().name(), times.timingOutFor(now), now);
         }
 

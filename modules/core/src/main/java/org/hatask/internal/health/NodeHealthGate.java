@@ -30,18 +30,16 @@ public interface NodeHealthGate {
     /**
      * Requests permission for an attempt on the chosen node, and starts tracking the attempt.
      *
+     * @param slotUse null unless the caller counts the slots of the node
      * @param anyway whether the attempt must be allowed because there is no other node
      * @param now the current time in nanoseconds, on the monotonic clock of the attempts' deadlines
      * @return null if the node may not get a call now; never null if {@code anyway} is set
      */
     @Nullable
-    AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now);
+    AttemptPermit startAttempt(Node node, Attempt attempt, @Nullable SlotUse slotUse, boolean anyway, long now);
 
     /** Tracks a running attempt. Only the first call of {@link #complete} or {@link #abandon} has an effect. */
     interface AttemptPermit {
-
-        /** Adds the facts about an attempt whose caller counts the slots of the node. Called before the attempt is sent. */
-        default void follow(SlotUse slotUse) {}
 
         /**
          * Records the outcome of the attempt.

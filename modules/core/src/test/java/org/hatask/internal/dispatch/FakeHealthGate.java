@@ -11,6 +11,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealthGate;
+import org.hatask.internal.health.SlotUse;
 import org.jspecify.annotations.Nullable;
 
 /** Treats all nodes as healthy except those that a test names, and records all notifications. */
@@ -47,7 +48,8 @@ public final class FakeHealthGate implements NodeHealthGate {
     }
 
     @Override
-    public @Nullable AttemptPermit startAttempt(Node node, Attempt attempt, boolean anyway, long now) {
+    public @Nullable AttemptPermit startAttempt(
+            Node node, Attempt attempt, @Nullable SlotUse slotUse, boolean anyway, long now) {
         if (!anyway && denying.contains(node.id())) {
             return null;
         }

@@ -63,10 +63,9 @@ public final class QueuedCalls {
     }
 
     private Started start(Waiting call, Node node, long now) {
-        AttemptPermit permit =
-                health.startAttempt(node, new Attempt(task, "q" + turn, 1, 0, call.deadline(), "n1"), true, now);
         CallQueue.Place place = call.ticket().tryOccupy(node, List::of, now);
-        permit.follow(place);
+        AttemptPermit permit =
+                health.startAttempt(node, new Attempt(task, "q" + turn, 1, 0, call.deadline(), "n1"), place, true, now);
         return new Started(node, call.deadline(), new AttemptPermit() {
             @Override
             public void complete(Outcome outcome, long end) {

@@ -191,7 +191,7 @@ class CircuitBreakerPitfallsTest {
     void aCallerWithHardlyAnyTimeLeftLearnsNothingFromItsRunningOut() {
         for (int i = 0; i < 20; i++) {
             Attempt hurried = new Attempt(QUOTE, "h" + i, 1, 0, fixture.nanos + 5_000_000, "n1");
-            AttemptPermit trial = fixture.health.startAttempt(fixture.node("n2"), hurried, false, fixture.nanos);
+            AttemptPermit trial = fixture.health.startAttempt(fixture.node("n2"), hurried, null, false, fixture.nanos);
             fixture.nanos += 5_000_000;
             trial.complete(TIMED_OUT, fixture.nanos);
         }

@@ -139,7 +139,7 @@ class ExclusionGuardTest {
 
         assertThat(fixture.health.admitNodes(only)).isEmpty();
         assertThat(fixture.health.fallbackNodes(only)).isEqualTo(only);
-        assertThat(fixture.health.startAttempt(only.get(0), fixture.attempt(QUOTE), true, fixture.nanos))
+        assertThat(fixture.health.startAttempt(only.get(0), fixture.attempt(QUOTE), null, true, fixture.nanos))
                 .isNotNull();
     }
 }

@@ -364,7 +364,7 @@ class GeneratedDetectionTest {
     private void call(Load load, String node, double millis) {
         boolean hasNoChoice = load.nodes().size() == 1;
         AttemptPermit permit = fixture.health.startAttempt(
-                fixture.node(node), fixture.attempt(load.task()), hasNoChoice, fixture.nanos);
+                fixture.node(node), fixture.attempt(load.task()), null, hasNoChoice, fixture.nanos);
         if (permit != null) {
             running.add(new RunningCall(permit, fixture.nanos + (long) (millis * 1_000_000)));
         }

@@ -165,7 +165,7 @@ final class HealthFixture implements HealthListener {
 
     /** Starts an attempt. Returns null if the node is not admitted. */
     AttemptPermit startAttempt(String id, TaskDefinition task) {
-        return health.startAttempt(node(id), attempt(task), false, nanos);
+        return health.startAttempt(node(id), attempt(task), null, false, nanos);
     }
 
     /** Simulates a call of the given duration, without a timer tick during the call. */

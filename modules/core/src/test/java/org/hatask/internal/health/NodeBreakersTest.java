@@ -112,7 +112,7 @@ class NodeBreakersTest {
 
         for (int i = 0; i < 10; i++) {
             fixture.health
-                    .startAttempt(gone, fixture.attempt(QUOTE), true, fixture.nanos)
+                    .startAttempt(gone, fixture.attempt(QUOTE), null, true, fixture.nanos)
                     .complete(BROKE, fixture.nanos);
         }
         assertThat(names()).containsExactly("ha-task-n1", "ha-task-n3");

@@ -237,7 +237,7 @@ class SlowerThanElsewhereTest {
 
         for (int second = 0; second < 120; second++) {
             Attempt attempt = fixture.attempt(Tasks.of(Desk.class, "master"));
-            AttemptPermit permit = fixture.health.startAttempt(fixture.node("n2"), attempt, true, fixture.nanos);
+            AttemptPermit permit = fixture.health.startAttempt(fixture.node("n2"), attempt, null, true, fixture.nanos);
             running.add(new RunningCall(permit, fixture.nanos + 3_000_000_000L));
             passSeconds(1);
         }
