@@ -4,13 +4,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RecentDurations;
 import org.hatask.internal.execute.SlotListener;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.NodeHealthGate;
@@ -29,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class CallQueue {
 
     /** How often the first call of a line searches without being woken, for example to find a new or a recovered node. */
-    static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
     /** How long a call waits on its node before it counts as overtaken. A shorter wait is not worth sending the arguments again. */
     private static final Duration PATIENCE_ON_NODE = Duration.ofSeconds(1);
@@ -41,6 +43,9 @@ final class CallQueue {
 
     /** By incarnation. */
     private final Map<String, NodeWindow> windows = new HashMap<>();
+
+    /** The times from the first place of an attempt to its success, on any node. */
+    private final RecentDurations successes = new RecentDurations(NodeWindow.KEPT_SUCCESSES);
 
     /** Has the durations of the task by incarnation, so that one slow or hanging node does not fail the calls that wait for the others. */
     private final WaitLimit waitLimit = new WaitLimit();
@@ -62,9 +67,12 @@ final class CallQueue {
         this.nanoTime = nanoTime;
     }
 
-    /** @param since when the call began to search for a node */
-    Ticket newTicket(long callerThread, long since) {
-        return new Ticket(callerThread, since);
+    /**
+     * @param calledAt when the call was made, which decides its position in a line
+     * @param since when the call began to search for a node
+     */
+    Ticket newTicket(long callerThread, long calledAt, long since) {
+        return new Ticket(callerThread, calledAt, since);
     }
 
     synchronized void retainNodes(Set<String> incarnations) {
@@ -77,7 +85,25 @@ final class CallQueue {
     }
 
     private boolean hasRoom(Node node, long now) {
-        return window(node).hasRoom(node.slotsOf(task), now);
+        NodeWindow window = window(node);
+        reopenPlaces(window, now);
+        return window.hasRoom(node.slotsOf(task), now);
+    }
+
+    private long reopenPlaces(NodeWindow window, long now) {
+        return window.reopenPlaces(() -> usualNanos(window), now);
+    }
+
+    /**
+     * Returns for how long a success occupies a place, or 0 before the first success. A fast node has its own, shorter time, unless calls
+     * wait behind other callers. A node that throws would then look fast, because its slots are free.
+     */
+    private long usualNanos(NodeWindow window) {
+        double onAllNodes = successes.meanNanos().orElse(0);
+        if (windows.values().stream().anyMatch(NodeWindow::hasReportedWaitingCall)) {
+            return (long) onAllNodes;
+        }
+        return (long) Math.min(onAllNodes, window.meanSuccessNanos().orElse(onAllNodes));
     }
 
     private boolean isContended(Node node, long now) {
@@ -99,18 +125,24 @@ final class CallQueue {
     final class Ticket {
 
         private final long callerThread;
+        private final long calledAt;
         private final long since;
         private WaitingLines.@Nullable Entry entry;
         private long seenWakeUps;
         private boolean hasWaited;
+        private @Nullable Long firstSentAt;
 
-        private Ticket(long callerThread, long since) {
+        private Ticket(long callerThread, long calledAt, long since) {
             this.callerThread = callerThread;
+            this.calledAt = calledAt;
             this.since = since;
         }
 
         /** Returns whether the call may search for a node now, because no call before it could use the same nodes. */
         boolean hasTurn(Set<String> avoidedNodes, long now) {
+            if (entry != null && !entry.avoids(avoidedNodes)) {
+                leave();
+            }
             seenWakeUps = wakeUps;
             if (waiting == 0) {
                 return true;
@@ -132,7 +164,7 @@ final class CallQueue {
 
         private WaitingLines.Entry enter(Set<String> avoidedNodes, long now) {
             if (entry == null) {
-                entry = lines.add(avoidedNodes, callerThread, since);
+                entry = lines.add(avoidedNodes, callerThread, calledAt);
                 hasWaited = true;
                 waitingSince = waiting == 0 ? now : waitingSince;
                 youngestSince = waiting == 0 || since - youngestSince > 0 ? since : youngestSince;
@@ -158,6 +190,17 @@ final class CallQueue {
 
         boolean hasWaited() {
             return hasWaited;
+        }
+
+        /** Returns how long the first call of a line waits unless it is woken. A closed place that opens wakes no call. */
+        Duration nextPoll(List<Node> nodes, long now) {
+            long nanos = POLL_INTERVAL.toNanos();
+            synchronized (CallQueue.this) {
+                for (Node node : nodes) {
+                    nanos = Math.min(nanos, reopenPlaces(window(node), now));
+                }
+            }
+            return Duration.ofNanos(nanos);
         }
 
         /** Records that there are nodes for the task, but that none has room. */
@@ -194,6 +237,10 @@ final class CallQueue {
          */
         List<Node> withRoom(List<Node> nodes, Set<String> leftNodes, long now) {
             synchronized (CallQueue.this) {
+                // Not earlier, because a good node with one slot runs nothing between two calls.
+                if (nodes.stream().noneMatch(node -> hasRoom(node, now))) {
+                    NodeWindow.reopenUnlessBetterElsewhere(windows.values(), now);
+                }
                 List<Node> withRoom = RoleRouter.filter(nodes, node -> hasRoom(node, now));
                 List<Node> uncontended = RoleRouter.filter(withRoom, node -> !isContended(node, now));
                 return uncontended.isEmpty()
@@ -205,16 +252,17 @@ final class CallQueue {
         /**
          * Occupies a place on the node, or returns null if another call has just taken the last one.
          *
-         * @param usableNodes supplies, on any thread, the nodes to which the attempt could move
+         * @param usableNodes supplies, on any thread, the nodes to which the attempt could move at a given time
          */
         @Nullable
-        Place tryOccupy(Node node, Supplier<List<Node>> usableNodes, long now) {
+        Place tryOccupy(Node node, LongFunction<List<Node>> usableNodes, long now) {
             synchronized (CallQueue.this) {
                 if (!hasRoom(node, now)) {
                     return null;
                 }
                 window(node).occupy(now);
-                return new Place(node, window(node), usableNodes, hasWaited, now);
+                firstSentAt = Objects.requireNonNullElse(firstSentAt, now);
+                return new Place(node, window(node), usableNodes, hasWaited, firstSentAt, now);
             }
         }
     }
@@ -224,17 +272,28 @@ final class CallQueue {
 
         private final Node node;
         private final NodeWindow window;
-        private final Supplier<List<Node>> usableNodes;
+        private final LongFunction<List<Node>> usableNodes;
+
+        /** Is before {@link #sentAt} if another node has refused the attempt or handed it back. */
+        private final long firstSentAt;
+
         private final long sentAt;
         private volatile boolean hasWaited;
         private volatile long runningSince;
         private boolean isFree;
 
-        private Place(Node node, NodeWindow window, Supplier<List<Node>> usableNodes, boolean hasWaited, long now) {
+        private Place(
+                Node node,
+                NodeWindow window,
+                LongFunction<List<Node>> usableNodes,
+                boolean hasWaited,
+                long firstSentAt,
+                long now) {
             this.node = node;
             this.window = window;
             this.usableNodes = usableNodes;
             this.hasWaited = hasWaited;
+            this.firstSentAt = firstSentAt;
             this.sentAt = now;
             this.runningSince = now;
         }
@@ -245,7 +304,7 @@ final class CallQueue {
             long now = nanoTime.getAsLong();
             hasWaited = true;
             runningSince = now + WAIT_REPORT_INTERVAL.toNanos();
-            List<Node> others = RoleRouter.filter(usableNodes.get(), other -> !other.isSameProcessAs(node));
+            List<Node> others = RoleRouter.filter(usableNodes.apply(now), other -> !other.isSameProcessAs(node));
             synchronized (CallQueue.this) {
                 window.onWaitingCall(now);
                 return others.stream().anyMatch(other -> hasFreeSlot(other, now) || hasOvertaken(other, now));
@@ -294,7 +353,10 @@ final class CallQueue {
                 }
                 isFree = true;
                 if (end == Outcome.OutcomeKind.SUCCEEDED) {
+                    successes.add(now - firstSentAt);
                     window.onSuccess(sentAt, now, waiting > 0);
+                } else if (end == Outcome.OutcomeKind.FAILED) {
+                    window.onException(sentAt, waiting > 0);
                 } else if (waiting > 0
                         && (end == Outcome.OutcomeKind.CANCELLED || end == Outcome.OutcomeKind.REFUSED)) {
                     // Otherwise a loop that cancels a fan-out, or a node that refuses, would start one waiting call

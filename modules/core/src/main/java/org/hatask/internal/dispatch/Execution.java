@@ -206,6 +206,7 @@ final class Execution {
         if (decision instanceof RetryRules.Decision.Retry retry) {
             lastError = retry.error();
             long start = now + retry.pause().toNanos();
+            selector.startRetry(start, retries.isLastChance(call.deadline(startedNanos) - start));
             startSearch(start, deadlineFrom(start), start);
         } else if (decision instanceof RetryRules.Decision.Fail fail) {
             end(new Action.Throw(fail.error()), history.lastResult());
@@ -215,7 +216,11 @@ final class Execution {
     private void startSearch(long start, long deadline, long waitingSince) {
         selector.startRound();
         search = new NodeSearch(
-                call, target, selector, environment, new NodeSearch.Window(start, deadline, waitingSince));
+                call,
+                target,
+                selector,
+                environment,
+                new NodeSearch.Window(startedNanos, start, deadline, waitingSince));
     }
 
     /** Returns the deadline of an attempt whose search starts at this time. */

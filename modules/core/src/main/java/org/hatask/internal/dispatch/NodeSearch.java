@@ -58,11 +58,12 @@ final class NodeSearch {
     /**
      * The times of a search, on the monotonic clock.
      *
+     * @param calledAt when the call was made
      * @param start when the search starts
      * @param deadline when the attempt times out
      * @param waitingSince since when the caller has waited for this attempt. A renewed deadline does not change this time
      */
-    record Window(long start, long deadline, long waitingSince) {}
+    record Window(long calledAt, long start, long deadline, long waitingSince) {}
 
     NodeSearch(Call call, Target target, NodeSelector selector, CallEnvironment environment, Window window) {
         this.call = call;
@@ -70,7 +71,8 @@ final class NodeSearch {
         this.selector = selector;
         this.environment = environment;
         this.window = window;
-        this.ticket = environment.callQueues().of(call).newTicket(call.callerThread(), window.start());
+        this.ticket =
+                environment.callQueues().of(call).newTicket(call.callerThread(), window.calledAt(), window.start());
         this.lastOfferNanos = window.start();
         this.withoutNodeSince = window.start();
     }
@@ -90,8 +92,9 @@ final class NodeSearch {
             return new Action.Wait(new CompletableFuture<>(), Duration.ofNanos(window.start() - now), null);
         }
         boolean inTime = window.deadline() - now > 0;
-        if (!ticket.hasTurn(selector.avoidedNodes(), now) && inTime) {
-            return waitInQueue(Duration.ofNanos(window.deadline() - now), now);
+        if (!ticket.hasTurn(selector.avoidedNodes(now), now) && inTime) {
+            long nanos = Math.min(window.deadline() - now, selector.nanosUntilPreferenceEnds(now));
+            return waitInQueue(Duration.ofNanos(nanos), now);
         }
         ClusterView view = environment.view().get();
         Action finalAction = target.finalAction(view, selector.hasIncapableNode() ? lastObstacle : null);
@@ -108,7 +111,7 @@ final class NodeSearch {
             boolean needsPlace = hasSlots(capableNodes);
             Attempt attempt = call.attempt(view, number, window.deadline());
             Action action = inTime || (needsPlace && ticket.hasWaited())
-                    ? offer(selector.preferred(availableNodes), capableNodes, needsPlace, attempt, reporter, now)
+                    ? offer(selector.preferred(availableNodes, now), capableNodes, needsPlace, attempt, reporter, now)
                     : null;
             if (action != null) {
                 return action;
@@ -178,12 +181,12 @@ final class NodeSearch {
             ticket.recordAllFull(now);
         }
         selector.startRound();
-        return waitInQueue(Durations.min(CallQueue.POLL_INTERVAL, Duration.ofNanos(window.deadline() - now)), now);
+        return waitInQueue(Durations.min(ticket.nextPoll(inTime, now), Duration.ofNanos(window.deadline() - now)), now);
     }
 
     private Action waitInQueue(Duration atMost, long now) {
         Action.Obstacle obstacle = new Action.Obstacle(window.start(), () -> "no node has a free slot for the task");
-        return new Action.Wait(ticket.await(selector.avoidedNodes(), now), atMost, obstacle);
+        return new Action.Wait(ticket.await(selector.avoidedNodes(now), now), atMost, obstacle);
     }
 
     private String waitedText(long now) {

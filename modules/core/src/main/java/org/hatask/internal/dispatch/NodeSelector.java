@@ -1,11 +1,12 @@
 package org.hatask.internal.dispatch;
 
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Supplier;
+import java.util.function.LongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
@@ -18,12 +19,16 @@ import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.execute.pool.WaitLimit;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.Verdict;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the nodes for each attempt of one {@link Execution}, by the health of the nodes and by their responses to this call. Healthy nodes
- * come first, and among them the nodes that have not been tried. Not thread-safe.
+ * come first, and among them the nodes that have not been tried, for as long as a retry prefers those. Not thread-safe.
  */
 final class NodeSelector {
+
+    /** How long a retry waits for a node that the call has not tried, unless the retry is the call's last chance. */
+    private static final Duration WAIT_FOR_UNTRIED_NODE = Duration.ofSeconds(5);
 
     private final TaskDefinition task;
     private final Target target;
@@ -44,11 +49,28 @@ final class NodeSelector {
 
     private long leftUntil;
 
+    /** When the current attempt stops preferring the untried nodes; null if it never does. */
+    private @Nullable Long preferenceEnd;
+
     NodeSelector(TaskDefinition task, Target target, AttemptHistory history, Verdict verdict) {
         this.task = task;
         this.target = target;
         this.history = history;
         this.verdict = verdict;
+    }
+
+    /** Prepares a retry whose search starts at this time. */
+    void startRetry(long start, boolean isLastChance) {
+        preferenceEnd = isLastChance ? null : start + WAIT_FOR_UNTRIED_NODE.toNanos();
+    }
+
+    /** Returns the time until the attempt stops preferring the untried nodes, or {@code Long.MAX_VALUE} if no such change is ahead. */
+    long nanosUntilPreferenceEnds(long now) {
+        return preferenceEnd != null && preferenceEnd - now > 0 ? preferenceEnd - now : Long.MAX_VALUE;
+    }
+
+    private static boolean isBefore(@Nullable Long end, long now) {
+        return end == null || end - now > 0;
     }
 
     /** Returns the candidates that have the task, and have not refused the call permanently. */
@@ -63,14 +85,16 @@ final class NodeSelector {
     /** Returns the nodes to which the current round may still offer the attempt. */
     List<Node> remainingInRound(List<Node> capableNodes, long deadline, long now) {
         return RoleRouter.filter(
-                suitable(capableNodes),
+                suitable(capableNodes, now),
                 node -> !skippedNodes.contains(node.incarnation()) && remainingBusyNanos(node, deadline, now) == 0);
     }
 
     /** Removes the excluded nodes. After an exception, also removes the tried nodes if a working one remains, even a slow or busy one. */
-    private List<Node> suitable(List<Node> nodes) {
+    private List<Node> suitable(List<Node> nodes, long now) {
         List<Node> remaining = withoutExcluded(nodes);
-        return history.lastResult() == CallResult.FAILED && hasUntriedWorkingNode(remaining)
+        return history.lastResult() == CallResult.FAILED
+                        && isBefore(preferenceEnd, now)
+                        && hasUntriedWorkingNode(remaining)
                 ? history.untried(remaining)
                 : remaining;
     }
@@ -115,12 +139,12 @@ final class NodeSelector {
     }
 
     /** Returns the best of the available nodes by their circuit breakers, and by the earlier attempts. Is never empty. */
-    List<Node> preferred(List<Node> availableNodes) {
+    List<Node> preferred(List<Node> availableNodes, long now) {
         if (availableNodes.size() == 1) {
             return availableNodes;
         }
         NodeHealthGate healthGate = verdict.breakers();
-        List<Node> untriedNodes = history.untried(availableNodes);
+        List<Node> untriedNodes = isBefore(preferenceEnd, now) ? history.untried(availableNodes) : availableNodes;
         List<Node> preferredNodes = untriedNodes.isEmpty() ? availableNodes : untriedNodes;
         List<Node> healthyNodes = healthGate.admitNodes(preferredNodes);
         if (healthyNodes.isEmpty() && preferredNodes.size() < availableNodes.size()) {
@@ -130,20 +154,26 @@ final class NodeSelector {
     }
 
     /** Returns the incarnations of the nodes that this call may pass over, although another call could use them. */
-    Set<String> avoidedNodes() {
-        if (history.count() == 0 && incapableNodes.isEmpty() && busyUntil.isEmpty()) {
+    Set<String> avoidedNodes(long now) {
+        return unionWithRefusingNodes(isBefore(preferenceEnd, now) ? history.triedNodes() : Set.of());
+    }
+
+    private Set<String> unionWithRefusingNodes(Set<String> nodes) {
+        if (nodes.isEmpty() && incapableNodes.isEmpty() && busyUntil.isEmpty()) {
             return Set.of();
         }
-        return Stream.of(history.triedNodes(), incapableNodes, busyUntil.keySet())
+        return Stream.of(nodes, incapableNodes, busyUntil.keySet())
                 .flatMap(Set::stream)
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Returns a thread-safe source of the healthy nodes that the current attempt could use. */
-    Supplier<List<Node>> usableNodes() {
-        Set<String> avoided = avoidedNodes();
-        return () -> {
-            List<Node> nodes = without(target.possibleNodes(), avoided);
+    /** Returns a thread-safe source of the healthy nodes that the current attempt could use at a given time. */
+    LongFunction<List<Node>> usableNodes() {
+        Set<String> avoidedAtFirst = unionWithRefusingNodes(history.triedNodes());
+        Set<String> avoidedLater = unionWithRefusingNodes(Set.of());
+        Long end = preferenceEnd;
+        return now -> {
+            List<Node> nodes = without(target.possibleNodes(), isBefore(end, now) ? avoidedAtFirst : avoidedLater);
             return RoleRouter.filter(
                     verdict.breakers().admitNodes(nodes),
                     node -> verdict.ask(node, task, nodes.stream()) == Verdict.Answer.RUN);

@@ -1,14 +1,24 @@
 package org.hatask.internal.dispatch;
 
 import java.time.Duration;
+import java.util.Collection;
+import java.util.OptionalDouble;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.LongSupplier;
+import org.hatask.internal.execute.RecentDurations;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the places that the calls of one {@link CallQueue} occupy on one node. The node has one place for each slot, and extra places while
- * calls succeed so quickly that the slots would otherwise wait for the network. Times are monotonic nanoseconds. The monitor of the queue
- * guards all state.
+ * calls succeed so quickly that the slots would otherwise wait for the network. A call that throws keeps its place closed for a while.
+ *
+ * <p>Times are monotonic nanoseconds. The monitor of the queue guards all state.
  */
 final class NodeWindow {
+
+    /** So few that the usual duration soon follows a change of the work. */
+    static final int KEPT_SUCCESSES = 8;
 
     private static final Duration QUICK_CALL = Duration.ofMillis(50);
     private static final int MAX_EXTRA_PLACES = 100;
@@ -16,6 +26,12 @@ final class NodeWindow {
     /** After this time, a heartbeat shows better than the last report of a waiting call whether the node has a free slot. */
     private static final Duration REPORT_LIFETIME = Duration.ofSeconds(1);
 
+    private final RecentDurations successes = new RecentDurations(KEPT_SUCCESSES);
+
+    /** The starts of the calls that have thrown and still keep their places closed, earliest first. */
+    private final Queue<Long> failedStarts = new PriorityQueue<>((a, b) -> Long.signum(a - b));
+
+    private long failuresInARow;
     private int occupied;
     private int extraPlaces;
 
@@ -34,10 +50,39 @@ final class NodeWindow {
     private @Nullable Long latestSuccessfulStart;
 
     boolean hasRoom(int slots, long now) {
-        if (closed > 0 && now - closedUntil >= 0) {
-            closed = 0;
+        return occupied + closedPlaces(now) + failedStarts.size() - extraPlaces < slots;
+    }
+
+    private int closedPlaces(long now) {
+        return now - closedUntil < 0 ? closed : 0;
+    }
+
+    /**
+     * Opens the places whose failed calls would have succeeded by now.
+     *
+     * @param usualNanos supplies for how long a success occupies a place
+     * @return the time until the next place opens, or {@code Long.MAX_VALUE}
+     */
+    long reopenPlaces(LongSupplier usualNanos, long now) {
+        while (!failedStarts.isEmpty()) {
+            long left = failedStarts.element() + usualNanos.getAsLong() - now;
+            if (left > 0) {
+                return left;
+            }
+            failedStarts.remove();
+            // Otherwise a few quick successes would earn the node more places than its exceptions close.
+            removeExtraPlace();
         }
-        return occupied + closed - extraPlaces < slots;
+        return Long.MAX_VALUE;
+    }
+
+    /** Returns the mean time for which recent successes have occupied their places, or empty before the first one. */
+    OptionalDouble meanSuccessNanos() {
+        return successes.meanNanos();
+    }
+
+    boolean hasReportedWaitingCall() {
+        return contendedAt != null;
     }
 
     void occupy(long now) {
@@ -62,14 +107,41 @@ final class NodeWindow {
 
     /** Closes one place for at most this time. */
     void closePlace(Duration pause, long now) {
-        if (closed == 0 || now - closedUntil >= 0) {
+        if (closedPlaces(now) == 0) {
             closed = 0;
             closedUntil = now + pause.toNanos();
         }
         closed++;
     }
 
+    /** Keeps the place closed for as long as a success would have occupied it. Otherwise a node that throws would take most calls. */
+    void onException(long start, boolean othersWait) {
+        failuresInARow++;
+        if (othersWait) {
+            failedStarts.add(start);
+        }
+    }
+
+    /** Opens the places that exceptions have closed, on each node unless a node with fewer failures in a row is running a call. */
+    static void reopenUnlessBetterElsewhere(Collection<NodeWindow> windows, long now) {
+        long fewestFailures = Long.MAX_VALUE;
+        for (NodeWindow window : windows) {
+            // A node that has just handed a call back runs the calls of other callers.
+            if (window.occupied > 0 || window.closedPlaces(now) > 0) {
+                fewestFailures = Math.min(fewestFailures, window.failuresInARow);
+            }
+        }
+        for (NodeWindow window : windows) {
+            // One success does not show that a node has stopped throwing in most of its calls.
+            if (fewestFailures >= Math.max(1, window.failuresInARow)) {
+                window.failedStarts.clear();
+            }
+        }
+    }
+
     void onSuccess(long start, long now, boolean othersWait) {
+        failuresInARow = 0;
+        successes.add(now - start);
         if (now - start > QUICK_CALL.toNanos()) {
             removeExtraPlace();
         } else if (othersWait && extraPlaces < MAX_EXTRA_PLACES) {

@@ -149,6 +149,17 @@ final class RetryRules {
         return isRerun(unknown) || (allowsAttemptAfterCurrent() && mayRepeat(unknown, unknownError(node, unknown)));
     }
 
+    /**
+     * Returns whether the call would fail if the current attempt ended like the one before it.
+     *
+     * @param leftNanos the time until the deadline of the whole call
+     */
+    boolean isLastChance(long leftNanos) {
+        return !allowsAttemptAfterCurrent()
+                || (history.lastResult() == CallResult.UNKNOWN
+                        && leftNanos / 2 <= call.task().direct().timeout().toNanos());
+    }
+
     private boolean allowsAttemptAfterCurrent() {
         return call.retry().allowsAnother(history.currentNumber() - reruns);
     }

@@ -23,15 +23,19 @@ final class WaitingLines {
 
         private final Set<String> avoidedNodes;
         private final long thread;
-        private final long since;
+        private final long calledAt;
         private final long number;
         private CompletableFuture<Void> wake = new CompletableFuture<>();
 
-        private Entry(Set<String> avoidedNodes, long thread, long since, long number) {
+        private Entry(Set<String> avoidedNodes, long thread, long calledAt, long number) {
             this.avoidedNodes = avoidedNodes;
             this.thread = thread;
-            this.since = since;
+            this.calledAt = calledAt;
             this.number = number;
+        }
+
+        boolean avoids(Set<String> nodes) {
+            return avoidedNodes.equals(nodes);
         }
 
         /** Returns a new future, which {@link WaitingLines#wakeSignals} includes while this call is the first of its line. */
@@ -42,15 +46,15 @@ final class WaitingLines {
     }
 
     private static final Comparator<Entry> OLDEST_FIRST =
-            (a, b) -> Long.signum(a.since == b.since ? a.number - b.number : a.since - b.since);
+            (a, b) -> Long.signum(a.calledAt == b.calledAt ? a.number - b.number : a.calledAt - b.calledAt);
 
     /** By the incarnations of the avoided nodes, and by the calling thread. The first thread of a line has the turn. */
     private final Map<Set<String>, Map<Long, NavigableSet<Entry>>> lines = new HashMap<>();
 
     private long lastNumber;
 
-    Entry add(Set<String> avoidedNodes, long thread, long since) {
-        Entry entry = new Entry(avoidedNodes, thread, since, ++lastNumber);
+    Entry add(Set<String> avoidedNodes, long thread, long calledAt) {
+        Entry entry = new Entry(avoidedNodes, thread, calledAt, ++lastNumber);
         lines.computeIfAbsent(avoidedNodes, nodes -> new LinkedHashMap<>())
                 .computeIfAbsent(thread, id -> new TreeSet<>(OLDEST_FIRST))
                 .add(entry);

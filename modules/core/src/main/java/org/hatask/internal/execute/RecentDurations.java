@@ -1,12 +1,14 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
+import java.util.OptionalDouble;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps the most recent durations of a task in a ring buffer, to compute percentiles. Thread-safe and lock-free. */
+/** Keeps the most recent durations of a task in a ring buffer, to compute percentiles and the mean. Thread-safe and lock-free. */
 public final class RecentDurations {
 
     private final AtomicLongArray lastNanos;
@@ -27,13 +29,18 @@ public final class RecentDurations {
         return addedCount.get();
     }
 
+    /** Returns the mean of the kept durations in nanoseconds, or empty if there are none. */
+    public OptionalDouble meanNanos() {
+        return kept().average();
+    }
+
+    private LongStream kept() {
+        return IntStream.range(0, lastNanos.length()).mapToLong(lastNanos::get).filter(nanos -> nanos > 0);
+    }
+
     /** Returns the given percentile of the kept durations, or null if there are none. */
     public @Nullable Duration percentile(int percent) {
-        long[] sorted = IntStream.range(0, lastNanos.length())
-                .mapToLong(lastNanos::get)
-                .filter(nanos -> nanos > 0)
-                .sorted()
-                .toArray();
+        long[] sorted = kept().sorted().toArray();
         int count = sorted.length;
         return count == 0 ? null : Duration.ofNanos(sorted[Math.min(count - 1, count * percent / 100)]);
     }

@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.dispatch.SimulatedFleet.BAD_INPUT;
 import static org.hatask.internal.dispatch.SimulatedFleet.ELECTION_WAIT;
 import static org.hatask.internal.dispatch.SimulatedFleet.FOREVER;
 import static org.hatask.internal.dispatch.SimulatedFleet.MILLI;
@@ -8,6 +9,7 @@ import static org.hatask.internal.dispatch.SimulatedFleet.SECOND;
 
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -22,6 +24,9 @@ import org.hatask.internal.dispatch.SimulatedFleet.Worker;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the rules for calls that wait at their caller, as far as {@link GeneratedFleetTest} does not. The clock is simulated. */
 class CallQueueTest {
@@ -41,6 +46,16 @@ class CallQueueTest {
 
         @HaTask(timeout = "10s", retry = @Retry(maxAttempts = 2, delay = "0s"))
         public CompletableFuture<Void> retried() {
+            return null;
+        }
+
+        @HaTask(timeout = "10s", retry = @Retry(maxAttempts = 3))
+        public CompletableFuture<Void> urgentRetriedTwice() {
+            return null;
+        }
+
+        @HaTask(timeout = "1h", retry = @Retry(maxAttempts = 3))
+        public CompletableFuture<Void> retriedTwice() {
             return null;
         }
     }
@@ -95,6 +110,149 @@ class CallQueueTest {
         fleet.runUntilCallsEnd();
         assertThat(retry.startedOn).containsExactly(failing);
         assertThat(retry.error).isSameAs(error);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 10", "4, 200", "8, 3000"})
+    void aNodeThatThrowsInFourOfFiveCallsFailsHardlyMoreThanThoseOfItsThird(int slots, int millis) {
+        assertThat(failuresBesideThrowingNode("patient", slots, millis, 300)).isLessThanOrEqualTo(100);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 10", "4, 200", "8, 3000"})
+    void aNodeThatThrowsInFourOfFiveCallsDoesNotUseUpTheRetryBudget(int slots, int millis) {
+        assertThat(failuresBesideThrowingNode("retriedTwice", slots, millis, 800))
+                .isZero();
+    }
+
+    private long failuresBesideThrowingNode(String task, int slots, int millis, int count) {
+        start(task);
+        join(slots);
+        join(slots);
+        join(slots).throwingShare = 0.8;
+        List<SimulatedCall> calls = caller.fanOut(count, millis * MILLI);
+        fleet.runUntilCallsEnd();
+        return calls.stream().filter(call -> call.error != null).count();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 6})
+    void callsThatThrowOnAllNodesEndAtOnceAfterLongSuccesses(int stillRunning) {
+        startAfterLongSuccesses(4);
+        caller.fanOut(stillRunning, 60 * SECOND);
+
+        List<SimulatedCall> calls = caller.fanOut(300, BAD_INPUT);
+        fleet.runFor(3 * SECOND);
+
+        assertThat(calls).allMatch(call -> call.error != null);
+    }
+
+    @Test
+    void earlierLongCallsDoNotDelayShortOnesWithBadInput() {
+        startAfterLongSuccesses(1);
+
+        for (int i = 0; i < 300; i++) {
+            caller.call(i % 3 == 0 ? BAD_INPUT : 100 * MILLI);
+        }
+        long start = fleet.now();
+        fleet.runUntilCallsEnd();
+
+        // With good input, the calls would take 10 s. The first eight successes replace the usual duration.
+        assertThat(fleet.now() - start).isLessThan(12 * SECOND);
+    }
+
+    private void startAfterLongSuccesses(int slots) {
+        start("patient");
+        join(slots);
+        join(slots);
+        join(slots);
+        caller.fanOut(24, 60 * SECOND);
+        fleet.runUntilCallsEnd();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRetryWaitsOnlyFiveSecondsForABusyNodeThatItHasNotTried(boolean heldByOtherCaller) {
+        start("retriedTwice");
+        Worker busy = join(1);
+        if (heldByOtherCaller) {
+            busy.holdSlots(FOREVER);
+        } else {
+            caller.call(FOREVER);
+        }
+        Worker idle = join(1);
+        idle.throwingShare = 1;
+        SimulatedCall retry = caller.call(100 * MILLI);
+        fleet.runFor(4 * SECOND);
+        assertThat(retry.startedOn).containsExactly(idle);
+        idle.throwingShare = 0;
+
+        fleet.runFor(3 * SECOND);
+
+        assertThat(retry.startedOn).containsExactly(idle, idle);
+    }
+
+    @Test
+    void aLastAttemptKeepsWaitingForAnUntriedNodeAndHoldsUpNoEarlierAttempt() {
+        start("retriedTwice");
+        Worker busy = join(1);
+        caller.call(60 * SECOND);
+        Worker bad = join(1);
+        bad.throwingShare = 1;
+        SimulatedCall first = caller.call(SECOND);
+        fleet.runFor(10 * SECOND);
+        SimulatedCall second = caller.call(SECOND);
+
+        fleet.runUntilCallsEnd();
+
+        assertThat(List.of(first, second))
+                .allSatisfy(call -> assertThat(call.startedOn).containsExactly(bad, bad, busy));
+    }
+
+    @Test
+    void aNestedCallWithTimeForOneMoreTimeoutDoesNotReturnToAHangingNode() {
+        start("urgentRetriedTwice");
+        Worker busy = join(1);
+        caller.takeFreePlaces(busy);
+        Worker hanging = fleet.newWorker(1, 1e6).join();
+        caller.remainingTime = Duration.ofSeconds(19);
+
+        SimulatedCall call = caller.call(SECOND);
+        fleet.runUntilCallsEnd();
+
+        assertThat(call.startedOn).containsExactly(hanging);
+    }
+
+    @Test
+    void aRetryDoesNotReturnToAMarkedNode() {
+        start("retriedTwice");
+        Worker busy = join(1);
+        caller.call(20 * SECOND);
+        Worker bad = join(1);
+        bad.throwingShare = 1;
+        List<SimulatedCall> calls = caller.fanOut(10, SECOND);
+        fleet.after(SECOND, bad::publishFailingMark);
+
+        fleet.runUntilCallsEnd();
+
+        assertThat(calls).allSatisfy(call -> assertThat(call.startedOn).containsExactly(bad, busy));
+    }
+
+    @Test
+    void aRetryThatNoLongerAvoidsANodeStaysAheadOfLaterCalls() {
+        start("retriedTwice");
+        join(1);
+        caller.call(FOREVER);
+        Worker other = join(1);
+        other.throwingShare = 1;
+        SimulatedCall retry = caller.call(SECOND);
+        fleet.runFor(10 * MILLI);
+        other.throwingShare = 0;
+        caller.fanOut(100, SECOND);
+
+        fleet.runFor(10 * SECOND);
+
+        assertThat(retry.endedAt).isPositive();
     }
 
     @Test

@@ -510,6 +510,26 @@ class ExecutionTest {
     }
 
     @Test
+    void aRetryWithoutSlotsReturnsToATriedNodeAfterFiveSeconds() {
+        view = view(null, n1, n2);
+        Execution execution = execution("retried");
+        execution.onOutcome(tried(execution.next()).node(), Outcome.Failed.of(new IOException()));
+        long failedAt = nanos;
+
+        for (Action action = execution.next();
+                !(action instanceof Action.SendAttempt send && send.node().equals(n1));
+                action = execution.next()) {
+            if (action instanceof Action.SendAttempt) {
+                execution.onOutcome(n2, new Outcome.Refused(Refusal.BUSY, "busy", Duration.ofSeconds(1)));
+            } else {
+                pass(action);
+            }
+        }
+
+        assertThat(Duration.ofNanos(nanos - failedAt)).isBetween(Duration.ofSeconds(5), Duration.ofSeconds(6));
+    }
+
+    @Test
     void whenAllHaveBeenTriedTheyAreTriedAgain() {
         view = view(null, n1, n2);
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.hatask.internal.dispatch.SimulatedFleet.BAD_INPUT;
 import static org.hatask.internal.dispatch.SimulatedFleet.FOREVER;
 import static org.hatask.internal.dispatch.SimulatedFleet.MILLI;
 import static org.hatask.internal.dispatch.SimulatedFleet.SECOND;
@@ -22,6 +23,7 @@ import org.hatask.internal.dispatch.SimulatedFleet.Caller;
 import org.hatask.internal.dispatch.SimulatedFleet.SimulatedCall;
 import org.hatask.internal.dispatch.SimulatedFleet.Worker;
 import org.hatask.internal.execute.Tasks;
+import org.hatask.support.Extended;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -46,6 +48,11 @@ class GeneratedFleetTest {
 
         @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 9))
         public CompletableFuture<Void> retried() {
+            return null;
+        }
+
+        @HaTask(timeout = "5h", retry = @Retry(maxAttempts = 3))
+        public CompletableFuture<Void> retriedTwice() {
             return null;
         }
     }
@@ -91,6 +98,7 @@ class GeneratedFleetTest {
     private SplittableRandom random;
     private SimulatedFleet fleet;
     private boolean retry;
+    private double badInput;
     private long longestWaitBesideSlot;
 
     static LongStream seeds() {
@@ -115,16 +123,88 @@ class GeneratedFleetTest {
         fleet.runFor(length / 2);
         fleet.runUntilCallsEnd();
 
-        assertThat(Duration.ofNanos(
-                        calls.stream().mapToLong(call -> call.endedAt).max().orElseThrow()))
-                .as("the end; %s", setup)
-                .isLessThan(Duration.ofNanos(latestEnd()));
+        checkEnd(setup);
         assertThat(Duration.ofNanos(longestWaitBesideSlot))
                 .as("the longest wait beside a free slot; %s", setup)
                 .isLessThan(Duration.ofMillis(1500));
         checkStartsAndFailures(setup);
         checkSends(setup);
         checkPlacesAndHealth(setup);
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Extended
+    void aNodeGetsHardlyMoreCallsByThrowing(long seed) {
+        random = new SplittableRandom(seed);
+        retry = random.nextBoolean();
+        badInput = retry ? 0 : oneOf(0, 10, 35) / 100.0;
+        addStayingMembers(seed, 1, 1, 2);
+        List<Worker> throwing =
+                workers().skip(Math.max(1, members.size() - oneOf(1, 1, 2))).toList();
+        double share = oneOf(50, 80, 80, 95) / 100.0;
+        throwing.forEach(worker -> worker.throwingShare = share);
+
+        String setup = runLongFanOut() + ", the last %d throw in %.2f".formatted(throwing.size(), share);
+
+        // A weak node that throws may get as many calls as a node of the usual speed.
+        double throwingSlots =
+                throwing.stream().mapToInt(worker -> worker.slots).sum();
+        double healthySlots = workers()
+                .filter(worker -> !throwing.contains(worker))
+                .mapToDouble(worker -> worker.slots / worker.slowness)
+                .sum();
+        List<Worker> starts =
+                calls.stream().flatMap(call -> call.startedOn.stream()).toList();
+        // Each caller closes only its own places.
+        double mostGain = callers.size() == 1 ? 1.4 : 2;
+        double onThrowing = starts.stream().filter(throwing::contains).count();
+        assertThat(onThrowing / throwingSlots)
+                .as("the starts for each slot that throws; %s", setup)
+                .isLessThan(mostGain * (starts.size() - onThrowing) / healthySlots);
+        if (retry && throwing.size() == 1) {
+            assertThat(calls.stream().filter(call -> call.error != null).count())
+                    .as("failures; %s", setup)
+                    .isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Extended
+    void aFanOutWithBadInputIsNoSlowerThanWithGoodInput(long seed) {
+        random = new SplittableRandom(seed);
+        badInput = oneOf(5, 35, 70, 100) / 100.0;
+        addStayingMembers(seed, 1, 1, 2, 8);
+
+        String setup = runLongFanOut();
+
+        checkEnd(setup);
+        assertThat(calls).as(setup).allMatch(call -> (call.error != null) == (call.duration == BAD_INPUT));
+    }
+
+    private void addStayingMembers(long seed, int... slowness) {
+        fleet = new SimulatedFleet(Tasks.of(Computation.class, retry ? "retriedTwice" : "once"), MILLI / 2, seed);
+        for (int i = random.nextInt(2, 6); i > 0; i--) {
+            members.add(new Member(
+                    fleet.newWorker(oneOf(1, 2, 4, 8), oneOf(slowness)).join(), Fate.STAYS, 0));
+        }
+    }
+
+    /** Runs so many calls that chance hardly changes the shares of the nodes, and returns a description. */
+    private String runLongFanOut() {
+        long usualCall = oneOf(20, 100, 500, 3000) * MILLI;
+        long length = 60 * usualCall;
+        addCallers(usualCall, length);
+        fleet.runFor(length / 2);
+        fleet.runUntilCallsEnd();
+        return "%d callers, %d calls of %d ms, bad input %.2f, retry %s, %s"
+                .formatted(callers.size(), work.size(), usualCall / MILLI, badInput, retry, members);
+    }
+
+    private void checkEnd(String setup) {
+        long end = calls.stream().mapToLong(call -> call.endedAt).max().orElseThrow();
+        assertThat(Duration.ofNanos(end)).as("the end; %s", setup).isLessThan(Duration.ofNanos(latestEnd()));
     }
 
     private int oneOf(int... values) {
@@ -172,7 +252,8 @@ class GeneratedFleetTest {
                 for (int j = 0; j < callsOfThread; j++) {
                     long duration = (long) (usualCall * Math.exp(spread * random.nextDouble(-1, 1)));
                     work.add(new Work(madeAt, duration));
-                    fleet.after(madeAt, () -> calls.add(caller.call(duration, thread, 0)));
+                    boolean isBad = badInput > 0 && random.nextDouble() < badInput;
+                    fleet.after(madeAt, () -> calls.add(caller.call(isBad ? BAD_INPUT : duration, thread, 0)));
                 }
             }
         }

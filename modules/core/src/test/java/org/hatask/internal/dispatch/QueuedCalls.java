@@ -34,7 +34,7 @@ public final class QueuedCalls {
 
     /** Adds a call. {@link #startNext} must follow. */
     public void add(long now) {
-        CallQueue.Ticket ticket = queue.newTicket(1, now);
+        CallQueue.Ticket ticket = queue.newTicket(1, now, now);
         ticket.hasTurn(Set.of(), now);
         waiting.add(new Waiting(ticket, now + task.direct().timeout().toNanos()));
     }
@@ -63,7 +63,7 @@ public final class QueuedCalls {
     }
 
     private Started start(Waiting call, Node node, long now) {
-        CallQueue.Place place = call.ticket().tryOccupy(node, List::of, now);
+        CallQueue.Place place = call.ticket().tryOccupy(node, time -> List.of(), now);
         AttemptPermit permit =
                 health.startAttempt(node, new Attempt(task, "q" + turn, 1, 0, call.deadline(), "n1"), place, true, now);
         return new Started(node, call.deadline(), new AttemptPermit() {

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
@@ -60,6 +61,10 @@ final class SimulatedFleet {
     /** How long a silent node stays a member. Its links close after half of this time. */
     static final long SESSION_TIMEOUT = 10 * SECOND;
 
+    /** The duration of a call with bad input, which throws at once on every node. */
+    static final long BAD_INPUT = 0;
+
+    private static final Outcome THREW = Outcome.Failed.of(new IllegalStateException());
     private static final long WATCHDOG_INTERVAL = 50 * MILLI;
     private static final FailureSettings FAILURE_SETTINGS =
             new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
@@ -182,6 +187,9 @@ final class SimulatedFleet {
 
         Outcome result = new Outcome.Succeeded(null);
 
+        /** The share of its calls in which the node throws at once. */
+        double throwingShare;
+
         private Worker(String id, int slots, double slowness) {
             this.slots = slots;
             this.slowness = slowness;
@@ -214,6 +222,12 @@ final class SimulatedFleet {
                 node = node.withState(NodeState.DRAINING);
                 publishMembers();
             });
+        }
+
+        void publishFailingMark() {
+            node = node.withMarks(
+                    new NodeMarks(false, null, Map.of(task.name(), "keeps failing"), null, false, Map.of(), List.of()));
+            publishMembers();
         }
 
         void freeze() {
@@ -308,9 +322,11 @@ final class SimulatedFleet {
                 running.add(job);
                 job.call.startedOn.add(this);
                 job.call.waitingSince = null;
-                after((long) (job.call.duration * slowness), () -> {
+                boolean throwsAtOnce =
+                        job.call.duration == BAD_INPUT || (throwingShare > 0 && random.nextDouble() < throwingShare);
+                after(throwsAtOnce ? 0 : (long) (job.call.duration * slowness), () -> {
                     if (isWorking() && running.contains(job)) {
-                        respond(job, result);
+                        respond(job, throwsAtOnce ? THREW : result);
                         stop(job);
                     }
                 });
@@ -357,11 +373,16 @@ final class SimulatedFleet {
         /** The changes of health that this node has found. */
         final Map<String, NodeCondition> alarms = new HashMap<>();
 
+        /** The time that is left for each new call, as in a calling task; null for no limit. */
+        @Nullable
+        Duration remainingTime;
+
         final CircuitBreakerRegistry breakers = CircuitBreakerRegistry.ofDefaults();
         private final Node self;
         private final CallEnvironment environment;
         private final CallQueues queues;
         private final RetryPolicy retry = RetryPolicy.forCalls(task.retry());
+        private final RetryBudget budget = new RetryBudget(0.2, RetryBudget.MIN_PER_SECOND, () -> now);
         private ClusterView view;
 
         private Caller(String id) {
@@ -394,7 +415,7 @@ final class SimulatedFleet {
                     any -> false,
                     node -> false,
                     () -> now,
-                    new RetryBudget(0, 1000, () -> now),
+                    budget,
                     new KeyQueues(1),
                     new WaitLimit(),
                     queues);
@@ -435,20 +456,22 @@ final class SimulatedFleet {
 
         SimulatedCall call(long duration, long thread, int depth) {
             Call call = newCall(thread, depth);
+            budget.recordCall();
             SimulatedCall simulated = new SimulatedCall(duration);
             simulated.start(new Execution(call, new BalancedTarget(call, environment), CallObserver.NONE, environment));
             return simulated;
         }
 
         private Call newCall(long thread, int depth) {
-            return new Call(task, "t" + ++lastNumber, retry, "", false, null, CallKeys.NONE, depth, thread, null);
+            return new Call(
+                    task, "t" + ++lastNumber, retry, "", false, null, CallKeys.NONE, depth, thread, remainingTime);
         }
 
         /** Occupies and counts the places that a new call would find on the node. */
         int takeFreePlaces(Worker worker) {
-            CallQueue.Ticket ticket = queues.of(newCall(1, 0)).newTicket(1, now);
+            CallQueue.Ticket ticket = queues.of(newCall(1, 0)).newTicket(1, now, now);
             int places = 0;
-            while (ticket.hasTurn(Set.of(), now) && ticket.tryOccupy(worker.node, List::of, now) != null) {
+            while (ticket.hasTurn(Set.of(), now) && ticket.tryOccupy(worker.node, time -> List.of(), now) != null) {
                 places++;
             }
             return places;
