@@ -31,7 +31,10 @@ public interface DurableTask {
     /** Returns the id of the submitting node. */
     String submittedBy();
 
-    /** Returns the earliest start of the next attempt; the time of the submission while the task waits for a node that can read it. */
+    /**
+     * Returns the earliest start of the next attempt; the time of the submission while the task waits for a node that can read it. A task
+     * that was interrupted keeps its place in the queue, so this time can be before its last attempt.
+     */
     Instant dueAt();
 
     /** Returns the time at which the task {@linkplain TaskState#isFinished finished}; null until then. */

@@ -64,6 +64,7 @@ public interface TaskSubmission {
      * <ul>
      *   <li>A task that waits for its first attempt or for a retry keeps its id. The task gets the arguments and options of this
      *       submission, and a new set of attempts. Its checkpoint is discarded. All its futures receive the result of the new arguments.
+     *       If the task is due and this submission has no delay, the task keeps its place in the queue.
      *   <li>If the task is running, one successor is stored, which starts after the running attempt. Later submissions replace that
      *       successor. The earlier task gets no further attempt, and is cancelled instead.
      *   <li>If there is no such task or the task has finished, a new task is stored. If an operator retries the earlier task

@@ -65,7 +65,8 @@ final class BacklogCheck implements Check {
                 case OVERDUE_SLOTS -> "Take a thread dump, and end the wait of these attempts or restart their node";
                 case UNKNOWN -> CHECK_LOGS;
             };
-            found.add(stalled(standstill, null, text, first.dueAt(), remedy).about(Subject.ofTask(first.task(), null)));
+            found.add(stalled(standstill, null, text, first.waitingSince(), remedy)
+                    .about(Subject.ofTask(first.task(), null)));
         }
     }
 

@@ -249,7 +249,7 @@ final class ClaimReconciler {
             }
             return claimedTasks.hasExecuted(stored)
                     ? Transitions.markInterrupted(stored, store.now(), "The task store went back in time.")
-                    : Transitions.release(stored, store.now());
+                    : Transitions.releaseInPlace(stored, store.now());
         };
         // The task may have finished since the record was read.
         for (TaskChange change : writer.change(

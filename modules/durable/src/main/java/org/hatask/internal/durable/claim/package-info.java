@@ -32,14 +32,15 @@
  *       priorities get starts too. The store skips the tasks whose {@code Avoidance} names this node, and the <em>barred</em> tasks, whose
  *       earlier attempts still hold half of their name's slots here.
  *   <li>The tasks enter {@code ClaimedTasks}, and {@code AttemptRunner} starts those that get a slot. A task that gets no slot within half
- *       a second is released, and keeps its due time. If a claim was full, the next round follows at once.
+ *       a second is released, and keeps its place. If a claim was full, the next round follows at once.
  *   <li>If announced tasks may remain, {@code TaskSignals} wakes another node. A lost signal only delays a task until the next poll.
  * </ol>
  *
  * <h2>Failures</h2>
  *
  * <ul>
- *   <li>The node dies or freezes: its lease expires, and the {@code TaskSupervisor} of another node recovers the tasks.
+ *   <li>The node dies or freezes: its lease expires, and the {@code TaskSupervisor} of another node recovers the tasks. They keep their
+ *       places in their queues.
  *   <li>The response to a claim is lost: the store has a claim without an attempt, which {@code ClaimReconciler} releases.
  *   <li>The store loses a commit: an attempt runs without a claim. {@code ClaimReconciler} takes the claim back, or stops the attempt.
  *   <li>The node cannot read a task: the task is set aside, and {@code UnreadableTasks} on a node that can read it returns it to its queue.

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param nodesDisagree whether a member declares other values, or has one of the tasks without this limit
  * @param running the number of claimed tasks
  * @param waiting the number of due tasks, which the store stops counting at a cap
- * @param oldestDue the longest time for which a task has been due; null if no task is due
+ * @param oldestDue the longest time for which a due task has waited; null if no task is due
  */
 public record LimitStatus(
         TaskLimit declared,

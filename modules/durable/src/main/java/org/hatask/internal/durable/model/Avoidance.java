@@ -65,12 +65,12 @@ public record Avoidance(Set<String> failedOn, @Nullable Instant until) {
         return until == null ? this : new Avoidance(failedOn, StoredTimes.earlier(until, dueAt.plus(USUAL_WAIT)));
     }
 
-    /** Leaves at least half of the time between the due time and the end of the time to live to all nodes. */
-    Avoidance limitedBy(Instant dueAt, @Nullable Instant expiresAt) {
+    /** Leaves at least half of the time between the start of the wait and the end of the time to live to all nodes. */
+    Avoidance limitedBy(Instant waitingSince, @Nullable Instant expiresAt) {
         if (until == null || expiresAt == null) {
             return this;
         }
-        Instant halfway = dueAt.plusMillis(ChronoUnit.MILLIS.between(dueAt, expiresAt) / 2);
+        Instant halfway = waitingSince.plusMillis(ChronoUnit.MILLIS.between(waitingSince, expiresAt) / 2);
         return new Avoidance(failedOn, StoredTimes.earlier(until, halfway));
     }
 

@@ -154,6 +154,6 @@ public final class TaskDraft {
                 onFailure,
                 failureOf,
                 unreadableOn,
-                avoidance.limitedBy(dueAt, expiresAt));
+                avoidance.limitedBy(TaskRecord.waitingSince(dueAt, attempts), expiresAt));
     }
 }

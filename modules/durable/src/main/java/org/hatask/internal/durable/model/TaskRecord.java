@@ -31,7 +31,8 @@ import org.springframework.util.Assert;
  * @param submittedAt the time of the submission
  * @param submittedBy the id of the submitting node
  * @param idempotencyKey null if the task has no idempotency key
- * @param dueAt the earliest start of the next attempt
+ * @param dueAt the earliest start of the next attempt, and so the place in the queue. An interruption keeps that place, so use
+ *     {@link #waitingSince} to measure a wait
  * @param expiresAt the end of the time to live, or null; see {@link #latestStart}
  * @param maxAttempts how many attempts may fail or time out
  * @param attemptsBefore the number of earlier attempts that no longer count, because an operator's retry followed them
@@ -223,6 +224,19 @@ public record TaskRecord(
     /** Returns whether the task waits, has reached its due time and has not expired. */
     public boolean isDue(Instant now) {
         return isWaiting() && !dueAt.isAfter(now) && !isOutdated(now);
+    }
+
+    /** Returns since when a due task has waited for its next attempt. The time of an interrupted attempt does not count. */
+    public Instant waitingSince() {
+        return waitingSince(dueAt, attempts);
+    }
+
+    static Instant waitingSince(Instant dueAt, List<TaskAttempt> attempts) {
+        Instant since = dueAt;
+        for (TaskAttempt attempt : attempts) {
+            since = StoredTimes.later(since, attempt.endedAt());
+        }
+        return since;
     }
 
     /** Returns whether other work waits for the end of this task, so that an attempt must stop when its claim has ended. */

@@ -47,6 +47,19 @@ public final class Transitions {
         });
     }
 
+    /** Works like {@link #release}, for a task that keeps its place in its queue. The releasing node must not claim it again at once. */
+    public static TaskRecord releaseInPlace(TaskRecord task, Instant now) {
+        return release(task, task.cancelRequested() ? now : dueTimeInPlace(task, now));
+    }
+
+    /**
+     * Returns the due time with which a claimed task is again first among the tasks that it has left waiting. Many of them can have the
+     * same due time, such as the children of a batch, and PostgreSQL would sort the rewritten row behind those.
+     */
+    private static Instant dueTimeInPlace(TaskRecord task, Instant now) {
+        return StoredTimes.later(Instant.EPOCH, StoredTimes.earlier(task.dueAt().minusMillis(1), now));
+    }
+
     /** Stores the result of a successful attempt: RUNNING → SUCCEEDED. Called by the worker. */
     public static TaskRecord markSucceeded(TaskRecord task, Instant now, String json) {
         requireState(task, TaskState.RUNNING);
@@ -178,7 +191,9 @@ public final class Transitions {
         if (task.cancelRequested()) {
             draft.endClaim(TaskState.CANCELLED, now);
         } else if (task.rerunsOnNodeLoss()) {
+            // The wait for another node starts now, but the task keeps its place in its queue.
             draft.endClaim(TaskState.PENDING, now);
+            draft.dueAt = dueTimeInPlace(task, now);
         } else {
             String message = reason + " The task is not started again, because it has onNodeLoss = FAIL.";
             draft.failure = new TaskFailure(TaskFailure.Kind.OUTCOME_UNKNOWN, message, null);
@@ -340,6 +355,7 @@ public final class Transitions {
 
     /**
      * Returns the record that {@link TaskStore#replaceWaiting} writes: the changed owner if the owner waits, and otherwise the new task.
+     * An owner that is due keeps its place in its queue, unless the new task has a delay.
      *
      * @param owner the task that has the idempotency key of the new task
      */
@@ -357,8 +373,10 @@ public final class Transitions {
         if (!owner.isWaiting()) {
             return next;
         }
+        boolean staysDue = owner.isDue(task.submittedAt()) && task.isDue(task.submittedAt());
         return next.edit(draft -> {
             draft.id = owner.id();
+            draft.dueAt = staysDue ? owner.dueAt() : task.dueAt();
             draft.submittedAt = owner.submittedAt();
             draft.submittedBy = owner.submittedBy();
             draft.claimNo = owner.claimNo();

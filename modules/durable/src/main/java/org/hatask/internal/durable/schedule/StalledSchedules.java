@@ -9,8 +9,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.hatask.internal.durable.model.StoredTimes;
-import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.watch.StalledSchedule;
@@ -120,12 +118,9 @@ final class StalledSchedules {
         return Objects.equals(versions.get(schedule.identity()), schedule.version());
     }
 
-    /** Returns whether the run has been due since the threshold, and no limit explains the wait. */
+    /** Returns whether the run has waited since the threshold, and no limit explains the wait. */
     private static boolean waitsWithoutReason(TaskRecord run, Instant threshold, StandstillDetector standstills) {
-        // An interrupted run keeps its due time.
-        TaskAttempt last = run.lastAttempt();
-        Instant since =
-                last == null || last.endedAt() == null ? run.dueAt() : StoredTimes.later(run.dueAt(), last.endedAt());
+        Instant since = run.waitingSince();
         return !since.isAfter(threshold) && !standstills.limitMayHold(run, since);
     }
 }

@@ -167,7 +167,7 @@ public final class StandstillDetector {
             List<Node> nodes = nodesFor(task);
             boolean claimsFail = worker.claimFailure() != null;
             if (!claimsFail && reasons.hasReason(first, taskLimits, nodes, self)) {
-                if (first.dueAt().isBefore(now.minus(USUAL_WAIT))
+                if (first.waitingSince().isBefore(now.minus(USUAL_WAIT))
                         && reasons.waitsForSlot(first, taskLimits, nodes, self)) {
                     waitingForSlots.add(task.name());
                 }

@@ -166,11 +166,10 @@ public final class AttemptRunner {
         // A MASTER task needs the mastership under which it was claimed.
         boolean hasRole = task.placement().role() != Role.MASTER
                 || (epoch != 0 && claimed.record().epoch() == epoch);
-        if (!lease.isHeldBy(claimed.worker())) {
-            finish(claimed, this::releaseNow);
-        } else if (!hasRole
-                || !admits(task)
-                || !dependencies.tryTakeAttempt(task, claimed.record().failures(), dependencies.alternatives(task))) {
+        if (!lease.isHeldBy(claimed.worker()) || !hasRole || !admits(task)) {
+            // The poller checks the same conditions, so the task needs no pause.
+            finish(claimed, this::releaseInPlace);
+        } else if (!dependencies.tryTakeAttempt(task, claimed.record().failures(), dependencies.alternatives(task))) {
             finish(claimed, record -> Transitions.release(record, store.now().plus(pollInterval)));
         } else {
             execute(claimed, epoch);
@@ -188,7 +187,7 @@ public final class AttemptRunner {
                     "Task {} could not be started and returns to the task store to run later: {}",
                     claimed,
                     e.getMessage());
-            replacement = this::releaseNow;
+            replacement = this::releaseAfterError;
         }
         if (replacement != null) {
             finish(claimed, replacement);
@@ -207,7 +206,7 @@ public final class AttemptRunner {
                 context.values(),
                 context.trace());
         if (!lease.isHeldBy(claimed.worker()) || record.cancelRequested() || !claimedTasks.start(claimed, attempt)) {
-            finish(claimed, this::releaseNow);
+            finish(claimed, this::releaseInPlace);
             return;
         }
         AttemptJournal journal = new AttemptJournal(
@@ -220,7 +219,7 @@ public final class AttemptRunner {
                     "Task {} could not be submitted to the executor. The task returns to the task store to run later",
                     claimed,
                     e);
-            finish(claimed, this::releaseNow);
+            finish(claimed, this::releaseAfterError);
             return;
         }
         CompletableFuture<Outcome> awaited = outcome.copy();
@@ -300,7 +299,12 @@ public final class AttemptRunner {
         }
     }
 
-    private TaskRecord releaseNow(TaskRecord record) {
+    private TaskRecord releaseInPlace(TaskRecord record) {
+        return Transitions.releaseInPlace(record, store.now());
+    }
+
+    /** Lets the other due tasks go first, because the error may occur in every start of this task. */
+    private TaskRecord releaseAfterError(TaskRecord record) {
         return Transitions.release(record, store.now());
     }
 
@@ -331,9 +335,7 @@ public final class AttemptRunner {
 
     /** Releases a FINISHING task that was never started. The task keeps its place in its queue, and any node can claim it. */
     public void release(ClaimedTask claimed) {
-        // A cancelled task ends now.
-        writeFinalChange(
-                claimed, task -> Transitions.release(task, task.cancelRequested() ? store.now() : task.dueAt()), null);
+        writeFinalChange(claimed, this::releaseInPlace, null);
     }
 
     private void writeFinalChange(

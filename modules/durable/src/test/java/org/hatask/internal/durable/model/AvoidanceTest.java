@@ -90,6 +90,19 @@ class AvoidanceTest {
     }
 
     @Test
+    void theWaitAfterALongInterruptedAttemptStartsAtItsEnd() {
+        TaskRecord running = start(fail(task(2).edit(draft -> draft.expiresAt = NOW.plusSeconds(3660)), "n1"), "n2");
+
+        TaskRecord lost = Transitions.markLost(running, NOW.plusSeconds(3600), "Died.", 3);
+
+        assertThat(lost.dueAt()).isBeforeOrEqualTo(running.dueAt());
+        assertThat(lost.avoidance()).isEqualTo(avoiding(3630, "n1"));
+        assertThat(Transitions.releaseInPlace(start(lost, "n3"), NOW.plusSeconds(3601))
+                        .avoidance())
+                .isEqualTo(avoiding(3630, "n1"));
+    }
+
+    @Test
     void aTaskThatHasFailedOnAllNodesAvoidsNoneUntilANewNodeJoins() {
         Avoidance avoidance = avoiding(2, "n1", "n2");
 

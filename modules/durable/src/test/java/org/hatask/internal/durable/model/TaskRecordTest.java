@@ -219,6 +219,24 @@ class TaskRecordTest {
     }
 
     @Test
+    void aReplacementKeepsThePlaceOnlyOfATaskThatIsDueAndStaysDue() {
+        Instant afterExpiry = NOW.plusSeconds(60);
+        TaskRecord delayed = pending(1).edit(draft -> draft.dueAt = NOW.plusSeconds(30));
+
+        assertThat(dueAfterReplacing(pending(1), LATER, Duration.ZERO)).isEqualTo(NOW);
+        assertThat(dueAfterReplacing(pending(1), LATER, Duration.ofSeconds(5))).isEqualTo(LATER.plusSeconds(5));
+        assertThat(dueAfterReplacing(delayed, LATER, Duration.ZERO)).isEqualTo(LATER);
+        assertThat(dueAfterReplacing(pending(1), afterExpiry, Duration.ZERO)).isEqualTo(afterExpiry);
+        assertThat(dueAfterReplacing(running(1), LATER, Duration.ZERO)).isEqualTo(LATER);
+    }
+
+    private static Instant dueAfterReplacing(TaskRecord owner, Instant now, Duration delay) {
+        return Transitions.replaceWaiting(
+                        owner, TaskRecord.submitted("new", "mail", "[]", now, "n1", "key", delay, null, 1))
+                .dueAt();
+    }
+
+    @Test
     void aReleasedTaskHasUsedNoAttempt() {
         TaskRecord back = Transitions.release(running(1), LATER);
         assertThat(back.attempts()).isEmpty();

@@ -128,6 +128,11 @@ public final class ClaimDispatcher {
         return claimed;
     }
 
+    /** Records that tasks may have returned to their old places, so that the next claims do not start behind them. */
+    public void onTasksReturned() {
+        positions.rewind();
+    }
+
     /** Returns the parts of the next transaction: the first part, and those of the same rank whose places still fit into the request. */
     private static List<Part> nextParts(List<Part> waiting, OpenQueues open, int wanted) {
         Part first = waiting.get(0);

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -20,8 +21,10 @@ import org.hatask.internal.durable.worker.ScanBudget;
  * resume at these positions, and so do not pass the dead index entries of all earlier tasks.
  *
  * <p>A position is only a hint. A task can appear before it, for example after a late commit, or in a queue that has no position yet.
- * Some claims therefore look further back, and some read all queues from their start, each as often as a {@link ScanBudget} allows. This
- * object's lock guards the positions.
+ * Some claims therefore look further back, and some read all queues from their start, each as often as a {@link ScanBudget} allows.
+ *
+ * <p>An interrupted task returns with its old due time, which may be hours before the position. So the positions return to the start
+ * when a worker has ended, and when the epoch of a name has changed. This object's lock guards the positions.
  */
 public final class ClaimPositions {
 
@@ -43,6 +46,10 @@ public final class ClaimPositions {
     private record NameState(Map<Queue, Long> dueTimes, ScanBudget fullScans, ScanBudget longLookBacks) {}
 
     private final Map<String, NameState> names = new HashMap<>();
+
+    /** The epoch of the last claim of each name. A name is missing until its first claim after a {@link #rewind}. */
+    private final Map<String, Long> epochs = new HashMap<>();
+
     private final LongSupplier nanoTime;
 
     ClaimPositions(LongSupplier nanoTime) {
@@ -56,6 +63,7 @@ public final class ClaimPositions {
      */
     List<TaskRecord> claim(
             ClaimRequest request, Instant now, boolean resume, Function<List<Start>, List<TaskRecord>> claim) {
+        rewindIfTasksHaveReturned(request);
         List<ScanBudget> fullScans = budgets(request, NameState::fullScans);
         List<ScanBudget> longLookBacks = budgets(request, NameState::longLookBacks);
         List<TaskRecord> claimed;
@@ -70,6 +78,19 @@ public final class ClaimPositions {
         }
         move(request, now, claimed);
         return claimed;
+    }
+
+    /** Makes the next claim of each name read its queues from their start. A claim that is in progress does not count. */
+    synchronized void rewind() {
+        epochs.clear();
+    }
+
+    private synchronized void rewindIfTasksHaveReturned(ClaimRequest request) {
+        request.tasks().forEach((task, claimable) -> {
+            if (!Objects.equals(epochs.put(task, claimable.epoch()), claimable.epoch())) {
+                dueTimes(task).replaceAll((queue, dueAt) -> 0L);
+            }
+        });
     }
 
     private synchronized List<ScanBudget> budgets(ClaimRequest request, Function<NameState, ScanBudget> kind) {

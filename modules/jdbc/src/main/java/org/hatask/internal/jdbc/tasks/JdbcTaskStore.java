@@ -493,12 +493,17 @@ public final class JdbcTaskStore implements TaskStore, InitializingBean {
         }
         // The scan passes the dead entries of all claims. So it runs at once only if the workers have changed.
         Set<String> registered = workers.ids();
-        if (registered.equals(workersAtEmptyScan) && !abandonedScans.isDue()) {
+        boolean isSettled = registered.equals(workersAtEmptyScan);
+        if (isSettled && !abandonedScans.isDue()) {
             return List.of();
         }
         workersAtEmptyScan = null;
         List<TaskRecord> tasks = abandonedScans.spend(() -> findAbandoned(atMost));
         workersAtEmptyScan = tasks.isEmpty() ? registered : null;
+        if (!isSettled) {
+            // A worker that has ended has returned its tasks, or any node may have recovered them since the last scan.
+            claims.onTasksReturned();
+        }
         return tasks;
     }
 

@@ -12,8 +12,8 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -28,7 +28,9 @@ import org.hatask.internal.jdbc.claim.JdbcClaim;
 import org.hatask.internal.jdbc.statements.CorruptRowQuarantine;
 import org.hatask.internal.jdbc.statements.SubqueryBatch;
 import org.hatask.internal.jdbc.statements.TaskStoreConnections;
+import org.hatask.internal.text.Durations;
 import org.hatask.internal.text.OneLine;
+import org.jspecify.annotations.Nullable;
 
 /** Finds out how many tasks wait in the {@linkplain DueQueues queues}, and which of them are due. Thread-safe. */
 record QueueQueries(TaskStoreConnections connections, NameQueries names, CorruptRowQuarantine quarantine) {
@@ -36,23 +38,44 @@ record QueueQueries(TaskStoreConnections connections, NameQueries names, Corrupt
     /** The condition for the queue of an item of {@link #forQueues}. */
     private static final String IN_EACH_QUEUE = DueQueues.inQueue(":task#", ":keyed", ":priority#");
 
-    /** Returns how long the oldest due task of each name has been due. */
+    /** The condition for a task whose last attempt may have ended after its due time: it was interrupted, and perhaps replaced since. */
+    private static final String MAY_BE_RERUN =
+            "last_node_id IS NOT NULL AND (state = 'PENDING' OR attempts_before > 0)";
+
+    /** The wait of one task that may be a rerun or, if {@code rerunId} is null, of the oldest other task of a queue. */
+    private record Wait(String task, @Nullable String rerunId, Instant dueAt, Instant now) {}
+
+    /** Returns the longest {@linkplain TaskRecord#waitingSince wait} of a due task for each name. */
     Map<String, Duration> oldestDue(List<String> tasks) {
         String due = connections.dialect().first(":atMost", """
-                SELECT due_at, {outdated} AS outdated FROM {tasks} {index task_ready} WHERE %s AND due_at <= {now} %s
-                """.formatted(IN_EACH_QUEUE, DueQueues.BY_DUE_TIME));
-        String sql = "SELECT # AS slot, MIN(due_at) AS oldest, {now} AS clock FROM (" + due
-                + ") q WHERE NOT outdated HAVING COUNT(*) > 0";
-        return forQueues(
-                        sql,
-                        JdbcClaim.MAX_SKIPPED,
-                        queues(tasks),
-                        (queue, row) -> Map.entry(
-                                OneLine.of(queue.task()),
-                                Duration.between(notBefore1970(row, "oldest"), SqlTimes.require(row, "clock"))))
-                .stream()
-                .collect(Collectors.toMap(
-                        Map.Entry::getKey, Map.Entry::getValue, BinaryOperator.maxBy(Duration::compareTo)));
+                SELECT due_at, {outdated} AS outdated, CASE WHEN %s THEN id END AS rerun_id FROM {tasks} {index task_ready}
+                WHERE %s AND due_at <= {now} %s
+                """.formatted(
+                        MAY_BE_RERUN, IN_EACH_QUEUE, DueQueues.BY_DUE_TIME));
+        String sql = "SELECT # AS slot, rerun_id, MIN(due_at) AS oldest, {now} AS clock FROM (" + due
+                + ") q WHERE NOT outdated GROUP BY rerun_id";
+        List<Wait> waits = forQueues(
+                sql,
+                JdbcClaim.MAX_SKIPPED,
+                queues(tasks),
+                (queue, row) -> new Wait(
+                        OneLine.of(queue.task()),
+                        row.getString("rerun_id"),
+                        notBefore1970(row, "oldest"),
+                        SqlTimes.require(row, "clock")));
+        // The end of an attempt is in a column that may be encrypted.
+        List<String> rerunIds =
+                waits.stream().map(Wait::rerunId).filter(Objects::nonNull).toList();
+        Map<String, Instant> rerunsSince = new HashMap<>();
+        quarantine
+                .find(rerunIds, /* withPayloads= */ false)
+                .forEach(task -> rerunsSince.put(task.id(), task.waitingSince()));
+        Map<String, Duration> longest = new HashMap<>();
+        for (Wait wait : waits) {
+            Instant since = StoredTimes.earlier(rerunsSince.getOrDefault(wait.rerunId(), wait.dueAt()), wait.now());
+            longest.merge(wait.task(), Duration.between(since, wait.now()), Durations::max);
+        }
+        return longest;
     }
 
     /** The age of a much earlier time, which only a corrupt row has, would overflow. */

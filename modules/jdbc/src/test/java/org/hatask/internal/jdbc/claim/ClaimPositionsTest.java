@@ -18,6 +18,7 @@ class ClaimPositionsTest {
 
     private static final Duration SLOW = Duration.ofMillis(500);
 
+    private long epoch;
     private long nanos = Duration.ofDays(1).toNanos();
     private final ClaimPositions positions = new ClaimPositions(() -> nanos);
 
@@ -27,7 +28,7 @@ class ClaimPositionsTest {
 
     /** Runs a claim that finds nothing, and returns its starts. */
     private List<Start> claim(String task, Duration length) {
-        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(0, Set.of(), NodeLoss.RERUN, false);
+        ClaimRequest.Claimable claimable = new ClaimRequest.Claimable(epoch, Set.of(), NodeLoss.RERUN, false);
         ClaimRequest request = new ClaimRequest(
                 new Lease("w.1", "n1"),
                 Map.of(task, claimable),
@@ -53,6 +54,21 @@ class ClaimPositionsTest {
             assertThat(claim("second", SLOW)).isEmpty();
             assertThat(claim("second", SLOW)).isNotEmpty();
             nanos += Duration.ofMinutes(1).toNanos();
+        }
+    }
+
+    @Test
+    void oneClaimStartsAtTheHeadAfterAWorkerHasEndedAndAfterAHandOver() {
+        claim("mail", Duration.ofSeconds(3));
+        for (Runnable event : List.<Runnable>of(positions::rewind, () -> epoch++)) {
+            event.run();
+
+            assertThat(claim("mail", SLOW))
+                    .singleElement()
+                    .matches(start -> !start.dueAt().isAfter(Instant.EPOCH));
+            assertThat(claim("mail", SLOW))
+                    .singleElement()
+                    .matches(start -> start.dueAt().isAfter(now().minusSeconds(60)));
         }
     }
 

@@ -1,6 +1,7 @@
 package org.hatask.internal.jdbc.tasks;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.cancel;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.dismissed;
 import static org.hatask.internal.jdbc.tasks.SampleRecords.expired;
@@ -29,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -52,6 +54,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Checks the claims of a {@link TaskStore}: concurrency, rate,
@@ -88,6 +92,68 @@ public abstract class FlowControlConformanceTest {
     @AfterEach
     void close() {
         store.close();
+    }
+
+    // The place in the queue
+
+    /** All tasks have the same due time, as the children of a batch have. */
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "limit", "one key", "many keys", "order"})
+    void anInterruptedTaskIsClaimedNext(String kind) {
+        if (kind.equals("limit")) {
+            limits = List.of(new TaskLimit("erp", Set.of("plain"), 1, null, false, false));
+        } else if (kind.equals("order")) {
+            limits = List.of(ORDERED);
+        }
+        Instant longAgo = store.now().minusSeconds(3600);
+        store.submit(IntStream.range(0, 40)
+                .mapToObj(i -> switch (kind) {
+                    case "plain", "limit" -> keyed(task("plain").at(longAgo), null, 0);
+                    case "many keys" -> keyed(task("mail").at(longAgo), "k" + i, 0);
+                    default -> keyed(task("mail").at(longAgo), "k", 0);
+                })
+                .toList());
+        TaskRecord running = claim(1).get(0);
+
+        for (UnaryOperator<TaskRecord> interruption : List.<UnaryOperator<TaskRecord>>of(
+                task -> Transitions.releaseInPlace(task, store.now()),
+                task -> Transitions.markLost(task, store.now(), "Died.", 3),
+                task -> Transitions.markInterrupted(task, store.now(), "Stopped."))) {
+            store.change(running.id(), interruption);
+            assertThat(claim(1)).extracting(TaskRecord::id).containsExactly(running.id());
+        }
+    }
+
+    @Test
+    void aHigherPriorityAndTheTurnOfAnotherKeyPrecedeAnInterruptedTask() {
+        Instant longAgo = store.now().minusSeconds(3600);
+        store.submit(List.of(
+                keyed(task("mail").at(longAgo), "a", 0), keyed(task("mail").at(longAgo), "a", 0)));
+        store.submit(List.of(keyed(task("mail").at(longAgo.plusSeconds(1)), "b", 0)));
+        TaskRecord interrupted = claim(1).get(0);
+        submit(1, "mail", "urgent", 5);
+
+        store.change(interrupted.id(), task -> Transitions.markLost(task, store.now(), "Died.", 3));
+
+        assertThat(keys(claim(1))).containsExactly("urgent");
+        assertThat(keys(claim(1))).containsExactly("b");
+        assertThat(claim(1)).extracting(TaskRecord::id).containsExactly(interrupted.id());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"plain", "mail"})
+    void aTaskThatIsReplacedWithoutADelayKeepsItsPlace(String name) {
+        String key = name.equals("mail") ? "k" : null;
+        Instant longAgo = store.now().minusSeconds(3600);
+        TaskRecord article =
+                store.replaceWaiting(keyed(task(name).idempotencyKey("article").at(longAgo), key, 0));
+        store.submit(List.of(keyed(task(name).at(longAgo.plusSeconds(1)), key, 0)));
+
+        store.replaceWaiting(keyed(task(name).idempotencyKey("article").arguments("[2]"), key, 0));
+
+        assertThat(claim(1))
+                .extracting(TaskRecord::id, TaskRecord::arguments)
+                .containsExactly(tuple(article.id(), "[2]"));
     }
 
     // Concurrency

@@ -506,6 +506,17 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
                 TaskRecord late = submit(task("mail").build(newest));
                 jdbc.update("UPDATE ha_task SET due_at = TIMESTAMP '2000-01-01 00:00:00' WHERE id = ?", late.id());
                 eventually(() -> assertThat(store.claim(request("w.1", ALL, 5))).hasSize(1));
+
+                // Another node recovers a task whose due time is far before the position of this node.
+                register("w.2");
+                assertThat(store.abandoned(10)).isEmpty();
+                store.claim(request("w.1", ALL, 5));
+                newest.workers().release("w.2");
+                newest.change(late.id(), task -> Transitions.markLost(task, newest.now(), "Died.", 3));
+                assertThat(store.abandoned(10)).isEmpty();
+                assertThat(store.claim(request("w.1", ALL, 5)))
+                        .extracting(TaskRecord::id)
+                        .containsExactly(late.id());
             }
             eventually(() -> assertThat(jdbc.queryForObject(
                             "SELECT idx_tup_read FROM pg_stat_user_indexes WHERE indexrelname = 'ha_task_ready'",

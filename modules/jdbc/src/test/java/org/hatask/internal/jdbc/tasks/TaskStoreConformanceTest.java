@@ -921,6 +921,29 @@ public abstract class TaskStoreConformanceTest {
     }
 
     @Test
+    void theTimeOfAnInterruptedAttemptIsNoWaitingTime() {
+        Instant now = store.now();
+        for (String name : List.of("alone", "replaced", "beside")) {
+            TaskRecord task = submit(
+                    task(name).idempotencyKey("key").at(now.minusSeconds(9000)).build(store));
+            store.change(
+                    task.id(),
+                    stored -> Transitions.markInterrupted(
+                            stored.claimedBy(new Lease("w.1", "n1"), stored.dueAt(), 0, NodeLoss.RERUN),
+                            now.minusSeconds(100),
+                            "Stopped."));
+        }
+        store.replaceWaiting(task("replaced").idempotencyKey("key").build(store));
+        submit(task("beside").at(now.minusSeconds(1000)).build(store));
+
+        Map<String, Duration> waits = store.counts().oldestDueByTask();
+
+        assertThat(waits.get("alone").toSeconds()).isBetween(90L, 900L);
+        assertThat(waits.get("replaced").toSeconds()).isBetween(90L, 900L);
+        assertThat(waits.get("beside").toSeconds()).isBetween(990L, 8000L);
+    }
+
+    @Test
     void tasksAreCountedByName() {
         submit(task("mail").build(store));
         submit(task("mail").build(store));

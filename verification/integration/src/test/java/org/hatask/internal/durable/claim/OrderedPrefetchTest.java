@@ -173,7 +173,7 @@ class OrderedPrefetchTest {
         run(Job.CHECK_CLAIMED_TASKS);
 
         awaitRelease();
-        assertThat(find("b1").dueAt()).isEqualTo(waiting.dueAt());
+        assertThat(find("b1").dueAt()).isBeforeOrEqualTo(waiting.dueAt());
         claim();
         assertThat(held()).containsExactly("a1");
         finishAllTasks();
@@ -181,7 +181,7 @@ class OrderedPrefetchTest {
     }
 
     @Test
-    void aReleasedTaskWithoutALimitKeepsItsDueTime() {
+    void aReleasedTaskWithoutALimitKeepsItsPlace() {
         finishQuickTasks("ledger.unlimited");
         submit("ledger.unlimited", "a1");
         claim();
@@ -194,7 +194,7 @@ class OrderedPrefetchTest {
         run(Job.CHECK_CLAIMED_TASKS);
 
         await().until(() -> find("b1").isWaiting());
-        assertThat(find("b1").dueAt()).isEqualTo(waiting.dueAt());
+        assertThat(find("b1").dueAt()).isBeforeOrEqualTo(waiting.dueAt());
     }
 
     @Test

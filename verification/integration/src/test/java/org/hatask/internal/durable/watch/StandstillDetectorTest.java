@@ -299,6 +299,21 @@ class StandstillDetectorTest {
     }
 
     @Test
+    void aLongTaskThatIsRepeatedHasOnlyJustBegunToWait() {
+        submit("mail", "long", "here", "there");
+        Stream.of("long", "there").forEach(id -> start(id, "n2"));
+        start("here", "n1");
+        now = now.plusSeconds(120);
+
+        store.change("long", task -> Transitions.markInterrupted(task, now.plusSeconds(9), "Stopped."));
+
+        assertThat(stalledAfter(10)).isEmpty();
+        assertThat(detector.waitingForSlots()).isEmpty();
+        assertThat(stalledAfter(10)).isEmpty();
+        assertThat(detector.waitingForSlots()).containsExactly("bean.mail");
+    }
+
+    @Test
     void anotherNodeIsFullOnlyWithEnoughTasksInTheSameSlots() {
         worker = new WorkerStatus(name -> 2, Set.of(), Set.of(), null, null);
         submit("mail", "here", "mail1", "mail2", "mail3");
