@@ -54,7 +54,7 @@ record Director(
                 submitAll();
                 awaitEach(this::hasStartedAgain);
             }
-            case CRASH, CRASH_WITHOUT_RERUN -> strikeAt(Kind.WORKING, Fault.Kind.KILL_NODE);
+            case CRASH, CRASH_WITHOUT_RERUN, BACKLOG -> strikeAt(Kind.WORKING, Fault.Kind.KILL_NODE);
             case SHUTDOWN -> strikeAt(Kind.STEP_STARTED, Fault.Kind.STOP_NODE);
             case SUPERSEDED_ELSEWHERE -> strikeAt(Kind.WORKING, Fault.Kind.FREEZE_NODE);
             case CUT_OFF_LIMIT, CUT_OFF_STEP -> strikeAt(Kind.WORKING, Fault.Kind.CUT_OFF_NODE);
@@ -83,9 +83,11 @@ record Director(
 
     /** Submits a range of the programs one after the other, so that the checker knows the order of their commits. */
     private void submitInTurn(int from, int to) {
-        round.submissions()
-                .subList(from, to)
-                .forEach(submit -> clients.submit(submit, round.node()).join());
+        submitInTurn(round.submissions().subList(from, to));
+    }
+
+    private void submitInTurn(List<Operation.Submit> submissions) {
+        submissions.forEach(submit -> clients.submit(submit, round.node()).join());
     }
 
     /** The first half keeps all nodes claiming while the second half arrives. */
@@ -146,15 +148,36 @@ record Director(
 
     /** Hits the node of the first program when each program has had the event. The fault lasts until the node's tasks have moved. */
     private void strikeAt(Kind trigger, Fault.Kind fault) {
+        buildUpTheBacklog();
         submitAll();
         awaitEach(program -> has(program, trigger));
-        String node =
-                events(round.programs().get(0)).map(Event::node).findFirst().orElse(round.node());
+        String node = round.programs().stream()
+                .limit(1)
+                .flatMap(this::events)
+                .map(Event::node)
+                .findFirst()
+                .orElse(round.node());
         faults.during(
                 fault,
                 node,
                 () -> awaitEach(program -> hasEnded(program)
                         || events(program).anyMatch(event -> !event.node().equals(node))));
+        releaseTheBacklog();
+    }
+
+    /** Each node gets one of the holding tasks, so the fault interrupts one of them. */
+    private void buildUpTheBacklog() {
+        List<Operation.Submit> holding = round.backlog().holding();
+        submitInTurn(holding);
+        Polling.until(PATIENCE, () -> holding.stream().allMatch(submit -> has(submit.program(), Kind.WORKING)));
+        submitInTurn(round.backlog().waiting());
+    }
+
+    /** The checker needs two samples that list the interrupted task beside the backlog. */
+    private void releaseTheBacklog() {
+        awaitSample(tasks -> true);
+        awaitSample(tasks -> true);
+        round.backlog().holding().forEach(submit -> new Gate(directory, submit.program()).open());
     }
 
     private void awaitEach(Predicate<Program> condition) {

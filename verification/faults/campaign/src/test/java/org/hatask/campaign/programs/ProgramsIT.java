@@ -31,7 +31,8 @@ class ProgramsIT {
             Situation.REPLACED_CHECKPOINT,
             Situation.PRIORITY,
             Situation.CANCELLED_COMMIT,
-            Situation.SUPERSEDED_HERE);
+            Situation.SUPERSEDED_HERE,
+            Situation.BACKLOG);
 
     @Test
     @Extended

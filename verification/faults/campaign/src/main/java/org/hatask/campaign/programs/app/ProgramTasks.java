@@ -132,4 +132,9 @@ public class ProgramTasks {
     public void aimedHanging(String unusedKey, Program program) {
         interpreter.run(program);
     }
+
+    @HaTask(name = "AIMED_BACKLOG", delivery = DURABLE)
+    public void aimedBacklog(String unusedKey, Program program) {
+        interpreter.run(program);
+    }
 }

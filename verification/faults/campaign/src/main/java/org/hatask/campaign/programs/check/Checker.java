@@ -25,6 +25,7 @@ public final class Checker {
         new StepPromises(history, violations).check();
         new FlowControlPromises(history, violations).check();
         new DuePromises(history, violations).check();
+        new PlacePromises(history, violations).check();
         new BatchPromises(history, violations).check();
         new CancellationPromises(history, violations).check();
         new SchedulePromises(history, violations).check();

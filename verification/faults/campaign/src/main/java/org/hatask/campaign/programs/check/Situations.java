@@ -80,6 +80,7 @@ public record Situations(History history) {
                 superseded((old, next) -> old.process() != next.process() && triedToWrite(old, next));
             case CUT_OFF_LIMIT -> superseded(this::movedItsLimitAtACut);
             case CUT_OFF_STEP -> superseded(this::cameToAStepInACut);
+            case BACKLOG -> new PlacePromises(history, List.of()).aheadOfABacklog();
         };
         return moments.count();
     }

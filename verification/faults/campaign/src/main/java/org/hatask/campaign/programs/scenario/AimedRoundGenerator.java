@@ -33,12 +33,16 @@ final class AimedRoundGenerator {
     /** More keys than one node has slots for, and so few that simultaneous claims want the same ones. */
     private static final int CONTENDED_KEYS = 6;
 
+    private static final int BACKLOG = 20;
+
     private final Dice dice;
+    private final int nodes;
     private final String node;
     private int generated;
 
     AimedRoundGenerator(Dice dice, List<String> nodes) {
         this.dice = dice;
+        this.nodes = nodes.size();
         this.node = dice.oneOf(nodes);
     }
 
@@ -70,7 +74,8 @@ final class AimedRoundGenerator {
                         Optional.empty(),
                         false),
                 timed(Method.AIMED_TIMEOUT, 8),
-                timed(Method.AIMED_HANGING, 2));
+                timed(Method.AIMED_HANGING, 2),
+                onAnyNode(Method.AIMED_BACKLOG, 3, 1));
     }
 
     private static Declaration onAnyNode(Method method, int attempts, int slots) {
@@ -96,7 +101,12 @@ final class AimedRoundGenerator {
                 List<Operation.Command> commands = submissions.stream()
                         .flatMap(submit -> command(situation, submit.program().id()))
                         .toList();
-                rounds.add(new AimedRound(situation, node, submissions, commands));
+                rounds.add(new AimedRound(
+                        situation,
+                        node,
+                        submissions,
+                        commands,
+                        situation.interruptsTasks() ? backlog() : AimedRound.Backlog.NONE));
             }
         }
         return List.copyOf(rounds);
@@ -131,7 +141,19 @@ final class AimedRoundGenerator {
                         Stream.concat(writes(), outcomes()).map(write -> submit(Method.AIMED, new Hold(3000), write)));
             case CUT_OFF_LIMIT -> Stream.of(submit(Method.AIMED_SINGLE, new Hold(0)), holdBeforeAStep());
             case CUT_OFF_STEP -> Stream.of(holdBeforeAStep());
+            case BACKLOG -> Stream.of();
         };
+    }
+
+    /** The waiting tasks are too slow to be claimed in advance. */
+    private AimedRound.Backlog backlog() {
+        Work work = new Work(300, OnInterrupt.THROW);
+        Program replaced = program(Method.AIMED_BACKLOG, work);
+        List<Submit> waiting = new ArrayList<>(List.of(replacing(replaced, replaced)));
+        times(BACKLOG, i -> submit(Method.AIMED_BACKLOG, work)).forEach(waiting::add);
+        waiting.add(replacing(replaced, program(Method.AIMED_BACKLOG, work)));
+        return new AimedRound.Backlog(
+                times(nodes, i -> submit(Method.AIMED_BACKLOG, new Hold(0))).toList(), waiting);
     }
 
     private List<Submit> underSeveralLimits() {
@@ -158,10 +180,14 @@ final class AimedRoundGenerator {
         Step step = new Step(0, 0, dice.chance(0.5));
         Checkpoint checkpoint = new Checkpoint(dice.chance(0.5));
         Program snoozing = program(Method.AIMED, step, checkpoint, new Snooze(1, (int) LONG_DELAY.toMillis()));
-        Optional<String> key = Optional.of(snoozing.id());
         return Stream.of(snoozing, program(Method.AIMED, step, checkpoint))
-                .map(program -> new Submit(
-                        Duration.ZERO, program, Transaction.NONE, Duration.ZERO, 0, Optional.empty(), key, true));
+                .map(program -> replacing(snoozing, program));
+    }
+
+    /** Submits the program with {@code replaceWaiting()}, and with the id of the first program as its idempotency key. */
+    private static Submit replacing(Program first, Program program) {
+        Optional<String> key = Optional.of(first.id());
+        return new Submit(Duration.ZERO, program, Transaction.NONE, Duration.ZERO, 0, Optional.empty(), key, true);
     }
 
     /** Also a part of the round for the crash, so that one kill usually meets both situations. */

@@ -61,7 +61,8 @@ public record Declaration(
         AIMED_PER_KEY_B(false, true),
         AIMED_WITHOUT_RERUN(false, false),
         AIMED_TIMEOUT(false, false),
-        AIMED_HANGING(false, false);
+        AIMED_HANGING(false, false),
+        AIMED_BACKLOG(false, false);
 
         private final boolean transactional;
         private final boolean keyed;

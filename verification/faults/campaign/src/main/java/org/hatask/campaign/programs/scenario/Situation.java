@@ -25,12 +25,17 @@ public enum Situation {
     SHUTDOWN("a shutdown met a step"),
     SUPERSEDED_ELSEWHERE("an attempt that another node had superseded tried to write"),
     CUT_OFF_LIMIT("a task with a concurrency limit moved from a disconnected node"),
-    CUT_OFF_STEP("a superseded attempt came to a step on a disconnected node");
+    CUT_OFF_STEP("a superseded attempt came to a step on a disconnected node"),
+    BACKLOG("an interrupted task had a backlog behind it");
 
     private final String description;
 
     Situation(String description) {
         this.description = description;
+    }
+
+    boolean interruptsTasks() {
+        return compareTo(CRASH) >= 0;
     }
 
     public String description() {
