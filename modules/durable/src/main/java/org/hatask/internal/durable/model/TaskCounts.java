@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * Holds the numbers of stored tasks.
  *
  * @param byTask the counts by name and state, without zeros
- * @param oldestDueByTask the longest time for which a due task has {@linkplain TaskRecord#waitingSince waited}, for each name that has a due task
+ * @param oldestDueByTask the longest time for which a due task has {@linkplain TaskRecord#waitingSince waited}, for each name
+ *     that has such a task
  * @param unreadable the number of corrupt records, plus the unfinished tasks for which this node has no encryption key
  */
 public record TaskCounts(

@@ -47,7 +47,7 @@ public final class Transitions {
         });
     }
 
-    /** Works like {@link #release}, for a task that keeps its place in its queue. The releasing node must not claim it again at once. */
+    /** Works like {@link #release}, but the task keeps its place in its queue. A cause that lasts would make claims loop. */
     public static TaskRecord releaseInPlace(TaskRecord task, Instant now) {
         return release(task, task.cancelRequested() ? now : dueTimeInPlace(task, now));
     }
