@@ -22,7 +22,8 @@ public final class Chart {
             new Panel("Transactional tasks per second (more is better)", "tasks/s, warm", Load.TRANSACTIONAL.title()),
             new Panel("Empty tasks per second (more is better)", "tasks/s, warm", Load.PLAIN.title()),
             new Panel("From submission to start, median in ms (less is better)", "latency", "to start, p50"),
-            new Panel("From a kill to the next start, ms (less is better)", "worker killed", "until"),
+            new Panel(
+                    "From the kill of a worker to the next start, ms (less is better)", "from a kill", "worker, idle"),
             new Panel("Statements per second of three idle nodes (less is better)", "idle", "statements"));
 
     private static final List<Product> PRODUCTS = List.of(Product.HA_TASK, Product.DB_SCHEDULER);

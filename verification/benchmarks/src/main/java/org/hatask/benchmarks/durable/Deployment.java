@@ -52,6 +52,9 @@ final class Deployment implements AutoCloseable {
     /** The tasks whose worker was killed, and which therefore must run twice. */
     private final Set<Long> interruptedTasks = new HashSet<>();
 
+    /** The backlogs during the kills. Those of their tasks that the killed worker was executing also run twice. */
+    private final Set<Long> tasksBehindAKill = new HashSet<>();
+
     private int nextNumber = DurableProcess.SUBMITTER;
 
     /**
@@ -232,15 +235,21 @@ final class Deployment implements AutoCloseable {
                 "SELECT COUNT(*) FROM ha_task_history WHERE task = ?", Long.class, HaTaskApplication.SCHEDULED_TASK);
     }
 
-    /** Returns the role of the worker that executes this task. */
-    String roleOfWorker(long task) throws IOException {
-        return processes.get(log.worker(task)).request("role");
+    /** Promotes a node if the worker that executes this task does not have the role, which is "master" or "worker". */
+    void giveRoleToWorker(long task, String role) throws IOException {
+        int worker = log.worker(task);
+        if (!processes.get(worker).request("role").equals(role)) {
+            // The submitter accepts no tasks, and so cannot become master.
+            int other = worker == processes.lastKey() ? processes.lowerKey(worker) : processes.lastKey();
+            processes.get(role.equals("master") ? worker : other).request("promote");
+        }
     }
 
     /** Sends SIGKILL to the worker that executes this task. */
     void killWorker(long task) {
         processes.remove(log.worker(task)).kill();
         interruptedTasks.add(task);
+        LongStream.range(task + 1, log.submitted()).forEach(tasksBehindAKill::add);
     }
 
     /** Returns the problems that the nodes report to an operator. */
@@ -257,6 +266,7 @@ final class Deployment implements AutoCloseable {
     long wrongRunCounts() {
         return LongStream.range(0, log.submitted())
                 .filter(task -> log.runs(task) != (interruptedTasks.contains(task) ? 2 : 1))
+                .filter(task -> log.runs(task) != 2 || !tasksBehindAKill.contains(task))
                 .count();
     }
 

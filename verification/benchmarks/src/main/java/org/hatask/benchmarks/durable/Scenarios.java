@@ -38,6 +38,7 @@ final class Scenarios {
     private static final int MEASURED_COLD_TASKS = 20_000;
     private static final int UNMEASURED_LATENCY_TASKS = 10;
     private static final int OPEN_TRANSACTION_INTERVALS = 10;
+    private static final int BACKLOG_SECONDS = 10;
     private static final List<Integer> WORKER_COUNTS = List.of(1, 2, 4, 8);
 
     /** Lets new nodes find each other, and lets the work that follows a load end. */
@@ -339,29 +340,49 @@ final class Scenarios {
     }
 
     private void measureKill() throws Exception {
-        ResultTable table = table("worker killed");
+        ResultTable table = table("from a kill until its task starts elsewhere, ms");
         for (Deployment deployment : select(Product.HA_TASK, Product.DB_SCHEDULER, Product.JOBRUNR, Product.QUARTZ)) {
-            TaskLog log = deployment.log();
-            log.setTaskMillis(Duration.ofHours(1).toMillis());
+            List<String> roles =
+                    deployment.product() == Product.HA_TASK ? List.of("worker", "master") : List.of("worker");
             for (int round = 1; round <= settings.kills(); round++) {
-                deployment.scaleTo(Math.max(2, options.workers()));
-                long task = log.submitted();
-                deployment.submitTasks(1, Load.PLAIN);
-                log.awaitStarts();
-                Thread.sleep(SETTLING_TIME.toMillis());
-                String role = deployment.roleOfWorker(task);
-                long killed = System.nanoTime();
-                deployment.killWorker(task);
-                TaskLog.await("the second start of the task", () -> log.runs(task) > 1);
-                double millis = (log.startedNanos(task) - killed) / 1e6;
-                table.add(deployment.product().title(), "until its task starts elsewhere, ms", millis);
-                progress(deployment, "%s killed, its task started elsewhere after %.0f ms", role, millis);
-                deployment.awaitCompletion();
+                for (String role : roles) {
+                    measureRestart(deployment, role, false, table);
+                    if (select(Product.HA_TASK, Product.DB_SCHEDULER).contains(deployment)) {
+                        measureRestart(deployment, role, true, table);
+                    }
+                }
             }
         }
         if (options.only().contains(Product.DBOS)) {
             notes.add("DBOS Transact moves the workflows of a dead process only with its separate Conductor service.");
         }
+    }
+
+    /** Kills the process of a long task. With a backlog, tasks of one second keep all threads busy, and more of them wait. */
+    private void measureRestart(Deployment deployment, String role, boolean hasBacklog, ResultTable table)
+            throws Exception {
+        int workers = Math.max(2, options.workers());
+        deployment.scaleTo(workers);
+        TaskLog log = deployment.log();
+        long task = log.submitted();
+        log.setTaskMillis(Duration.ofHours(1).toMillis());
+        deployment.submitTasks(1, Load.PLAIN);
+        log.awaitStarts();
+        deployment.giveRoleToWorker(task, role);
+        if (hasBacklog) {
+            log.setTaskMillis(1000);
+            deployment.submitTasks((long) BACKLOG_SECONDS * workers * options.threads(), Load.PLAIN);
+        }
+        Thread.sleep(SETTLING_TIME.toMillis());
+        long killed = System.nanoTime();
+        deployment.killWorker(task);
+        TaskLog.await("the second start of the task", () -> log.runs(task) > 1);
+        double millis = (log.startedNanos(task) - killed) / 1e6;
+        String measure = role + (hasBacklog ? ", with a backlog" : ", idle");
+        table.add(deployment.product().title(), measure, millis);
+        progress(deployment, "%s: the task started elsewhere after %.0f ms", measure, millis);
+        log.setTaskMillis(options.millis());
+        deployment.awaitCompletion();
     }
 
     /** Measures the rate of starts while all workers have a backlog. A wave has one task for each thread of each worker. */
