@@ -76,11 +76,11 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} tasks on {{ $labels.instance }} keep running although they were interrupted."
-      - alert: HaTaskSick
-        expr: max by (job) (ha_tasks_sick) > 0
+      - alert: HaTaskFailing
+        expr: max by (job) (ha_tasks_failing) > 0
         labels: {severity: warning}
         annotations:
-          summary: "A task of {{ $labels.job }} is overdue on several nodes."
+          summary: "A task of {{ $labels.job }} throws, times out or hangs in most of its calls."
       - alert: HaQueueFull
         expr: ha_executor_queued_shared / (ha_executor_queue_capacity > 0) > 0.8
         for: 2m

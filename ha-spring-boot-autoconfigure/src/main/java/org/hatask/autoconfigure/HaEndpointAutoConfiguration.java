@@ -183,6 +183,6 @@ public class HaEndpointAutoConfiguration {
         AlertFormat format = new AlertFormat(
                 environment.getProperty("spring.application.name", parts.name()),
                 properties.taskStore().encrypt());
-        return new AlertSender(webhook, format, parts.state(), System::nanoTime);
+        return new AlertSender(webhook, format, parts.state(), parts.membership()::publishSelf, System::nanoTime);
     }
 }

@@ -148,7 +148,6 @@ public record HaProperties(
                 election.crashTakeover(),
                 topology == Topology.PRIMARY_BACKUP,
                 partitions(),
-                dispatch.timeout(),
                 dispatch.retryShare(),
                 new ExecutorSettings(executor.threads(), executor.queueCapacity(), virtualThreads),
                 failureDetection.settings(),

@@ -1,5 +1,7 @@
 package org.hatask.internal.metrics;
 
+import org.hatask.internal.node.MarkPublisher;
+import org.hatask.internal.cluster.Diagnosis;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import org.hatask.internal.dispatch.Dispatcher;
@@ -21,6 +23,7 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
         Meters<TaskExecutor> executor = new Meters<>(registry, engine.executor());
         Meters<StuckTaskWatchdog> watchdog = new Meters<>(registry, engine.watchdog());
         Meters<NodeHealth> health = new Meters<>(registry, engine.health());
+        Meters<MarkPublisher> marks = new Meters<>(registry, engine.marks());
         Meters<RetryBudget> budget = new Meters<>(registry, engine.retryBudget());
         Meters<Dispatcher> dispatcher = new Meters<>(registry, engine.dispatcher());
         engine.whenTasksAreKnown(tasks -> tasks.all().stream()
@@ -50,15 +53,17 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
         watchdog.gauge(
                 "ha.tasks.overdue",
                 "Attempts that are still running on this node 5s after their timeout",
-                source -> source.state().overdue().size());
+                source -> source.state().overdue());
         watchdog.gauge(
                 "ha.tasks.stuck",
                 "Overdue attempts that keep running on this node after an interrupt",
                 source -> source.state().stuck());
-        health.gauge(
-                "ha.tasks.sick",
-                "Tasks that were recently overdue on several nodes",
-                source -> source.sickTasks().size());
+        marks.gauge(
+                "ha.tasks.failing",
+                "Tasks of which most calls in the cluster throw, time out or hang",
+                source -> source.diagnosis().accounts().stream()
+                        .filter(account -> account.owner().node() == null && account.state() == Diagnosis.State.FAILING)
+                        .count());
         health.gauge(
                 "ha.breaker.panic",
                 "1 while so many nodes are sick that none is excluded",

@@ -1,5 +1,6 @@
 package org.hatask.internal.cluster;
 
+import java.util.Comparator;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Collections;
@@ -41,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * @param hasTaskStore false if the node runs its schedules from the coordination store
  * @param schedulingOff true if Spring's scheduling is not enabled, so that the node schedules none of its {@code @Scheduled} tasks
  * @param marks the evidence that the node should get less work
+ * @param work how the node's tasks have ended
+ * @param alerts the severity of each alert that the chat has accepted and whose end this node will send, by the id of its concern
  */
 public record Node(
         String id,
@@ -64,10 +67,16 @@ public record Node(
         NodeComponents components,
         boolean hasTaskStore,
         boolean schedulingOff,
-        NodeMarks marks) {
+        NodeMarks marks,
+        WorkReport work,
+        Map<String, String> alerts) {
 
     /** Limits the list that Spring Cloud LoadBalancer builds for each weighted call, with an entry for each unit of weight. */
     public static final int MAX_WEIGHT = 100;
+
+    /** Is the same order on all nodes, even if their clocks differ. */
+    public static final Comparator<Node> OLDEST_FIRST =
+            Comparator.comparing(Node::startedAt).thenComparing(Node::id);
 
     public Node {
         // A stored record may lack these fields.
@@ -75,11 +84,13 @@ public record Node(
         missingLabels = Objects.requireNonNullElse(missingLabels, MissingLabels.NONE);
         components = Objects.requireNonNullElse(components, NodeComponents.NONE);
         marks = Objects.requireNonNullElse(marks, NodeMarks.NONE);
+        work = Objects.requireNonNullElse(work, WorkReport.NONE);
         limits = limits == null ? List.of() : List.copyOf(limits);
         // Sorted, so that equal nodes serialize to equal bytes.
         labels = labels == null ? Set.of() : Collections.unmodifiableSet(new TreeSet<>(labels));
         tasks = tasks == null ? null : Collections.unmodifiableMap(new TreeMap<>(tasks));
         slots = slots == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(slots));
+        alerts = alerts == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(alerts));
     }
 
     /** Returns whether both nodes have the same id and the same incarnation. */
@@ -110,6 +121,11 @@ public record Node(
     /** Returns whether this node accepts no tasks, and has neither a web server nor a link port, like a one-off command. */
     public boolean runsAsCommand() {
         return !acceptsTasks && !acceptsLinks() && uri.getPort() < 0;
+    }
+
+    /** Returns whether the shutdown of this node has begun. */
+    public boolean stops() {
+        return state == NodeState.DRAINING;
     }
 
     /** Returns whether tasks may be sent to this node. */
@@ -184,6 +200,14 @@ public record Node(
         return with(copy -> copy.marks = newMarks);
     }
 
+    public Node withWork(WorkReport newWork) {
+        return with(copy -> copy.work = newWork);
+    }
+
+    public Node withAlerts(Map<String, String> newAlerts) {
+        return with(copy -> copy.alerts = newAlerts);
+    }
+
     public Node withLinkUri(@Nullable URI newLinkUri) {
         return with(copy -> copy.linkUri = newLinkUri);
     }
@@ -221,7 +245,9 @@ public record Node(
                 copy.components,
                 copy.hasTaskStore,
                 copy.schedulingOff,
-                copy.marks);
+                copy.marks,
+                copy.work,
+                copy.alerts);
     }
 
     /** The values that a {@code with} method can replace. */
@@ -239,6 +265,8 @@ public record Node(
         private boolean hasTaskStore = hasTaskStore();
         private boolean schedulingOff = schedulingOff();
         private NodeMarks marks = marks();
+        private WorkReport work = work();
+        private Map<String, String> alerts = alerts();
     }
 
     /** Returns the node without an operator's drain, as the node publishes itself. */

@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param failing how each task fails that keeps failing on the node, by task name or {@link #ALL_TASKS}
  * @param handOver why the node should give up its masterships, or null
  * @param backingOff whether the node has, or recently had, a cause to hand over. Keeps a mastership from moving in circles
- * @param masterTasks the problems of {@code MASTER} tasks on the node, by task name. Only the status uses them
+ * @param blocking how each {@code MASTER} task hangs that keeps all {@code MASTER} tasks on the node from succeeding, by task name. Only
+ *     the status uses them
  * @param succeeding the {@code ANY} tasks that have succeeded on the node since another member was marked as failing them
- * @param work the evidence against tasks, which is none against the node
  */
 public record NodeMarks(
         boolean starting,
@@ -26,17 +26,8 @@ public record NodeMarks(
         Map<String, String> failing,
         @Nullable String handOver,
         boolean backingOff,
-        Map<String, MasterTaskProblem> masterTasks,
-        List<String> succeeding,
-        WorkMarks work) {
-
-    /**
-     * The problem of one {@code MASTER} task.
-     *
-     * @param how a phrase that follows the name of the task
-     * @param blocking whether so many calls hang that {@code MASTER} tasks cannot run
-     */
-    public record MasterTaskProblem(String how, boolean blocking) {}
+        Map<String, String> blocking,
+        List<String> succeeding) {
 
     /** The name in {@link #failing} for a node on which one task after another fails. */
     public static final String ALL_TASKS = "*";
@@ -46,26 +37,8 @@ public record NodeMarks(
     public NodeMarks {
         // A stored record may lack a map. The copy rejects nulls, and is sorted so that equal nodes have equal bytes.
         failing = failing == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(failing)));
-        masterTasks =
-                masterTasks == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(masterTasks)));
+        blocking = blocking == null ? Map.of() : Collections.unmodifiableMap(new TreeMap<>(Map.copyOf(blocking)));
         succeeding = succeeding == null ? List.of() : List.copyOf(new TreeSet<>(succeeding));
-        work = work == null ? WorkMarks.NONE : work;
-    }
-
-    /** Creates marks without evidence against tasks. */
-    public NodeMarks(
-            boolean starting,
-            @Nullable String unfit,
-            Map<String, String> failing,
-            @Nullable String handOver,
-            boolean backingOff,
-            Map<String, MasterTaskProblem> masterTasks,
-            List<String> succeeding) {
-        this(starting, unfit, failing, handOver, backingOff, masterTasks, succeeding, WorkMarks.NONE);
-    }
-
-    public NodeMarks withWork(WorkMarks newWork) {
-        return new NodeMarks(starting, unfit, failing, handOver, backingOff, masterTasks, succeeding, newWork);
     }
 
     /** Returns whether the node is marked as failing for this task, or for all tasks. */

@@ -92,6 +92,8 @@ public final class NodeBuilder {
                 NodeComponents.NONE,
                 false,
                 false,
-                NodeMarks.NONE);
+                NodeMarks.NONE,
+                WorkReport.NONE,
+                Map.of());
     }
 }

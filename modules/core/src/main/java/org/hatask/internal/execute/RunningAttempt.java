@@ -37,6 +37,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     private final StopState stopState;
     private final long acceptedNanos;
     private volatile long startedNanos;
+
+    /** The time of the start, or of the latest progress, checkpoint or step. */
+    private volatile long progressNanos;
+
     private volatile boolean finishedNewStep;
     private volatile Runnable betweenSteps = () -> {};
     private volatile boolean committedBeforeResult;
@@ -95,6 +99,11 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Returns the time since the method was called, or zero while the attempt is queued. */
     Duration runningFor() {
         return stopState.hasStarted() ? Duration.ofNanos(nanoTime.getAsLong() - startedNanos) : Duration.ZERO;
+    }
+
+    /** Returns the time since the running method has started, or has last reported progress, saved a checkpoint or finished a step. */
+    Duration withoutProgress() {
+        return Duration.ofNanos(nanoTime.getAsLong() - progressNanos);
     }
 
     /** Completes when the attempt has finished, never exceptionally. */
@@ -244,6 +253,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     /** Starts the attempt on the current thread. Returns false if the attempt has already been stopped. */
     boolean tryStart(long now) {
         startedNanos = now;
+        progressNanos = now;
         return stopState.tryAttachThread();
     }
 
@@ -344,6 +354,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public void progress(String text) {
+        progressNanos = nanoTime.getAsLong();
         if (journal != null) {
             journal.progress(text);
         }
@@ -356,6 +367,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
 
     @Override
     public void saveCheckpoint(Object value) {
+        progressNanos = nanoTime.getAsLong();
         if (journal == null) {
             TaskContext.super.saveCheckpoint(value);
             return;
@@ -382,6 +394,7 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
             // A step that returns after an interrupt may have left its work unfinished.
             requireNotStopped(name);
             finishedNewStep = true;
+            progressNanos = nanoTime.getAsLong();
             return result;
         };
         Class<?> boxed = ClassUtils.resolvePrimitiveIfNecessary(type);

@@ -256,6 +256,22 @@ public final class RunningAttempts {
      */
     public record Overrun(Attempt attempt, Duration runningFor, Duration excess) {}
 
+    /** Returns the attempts whose method or future is running. */
+    public List<StartedAttempt> started() {
+        return runningAttempts.stream()
+                .filter(attempt -> attempt.stopState().hasStarted())
+                .map(attempt -> new StartedAttempt(attempt.details(), attempt.runningFor(), attempt.withoutProgress()))
+                .toList();
+    }
+
+    /**
+     * An attempt whose method or future is running.
+     *
+     * @param runningFor the time since the method was called
+     * @param withoutProgress the time since then, or since the latest progress, checkpoint or step
+     */
+    public record StartedAttempt(Attempt attempt, Duration runningFor, Duration withoutProgress) {}
+
     /** Returns the attempts of {@code MASTER} tasks that are running or queued. */
     public List<OpenAttempt> openMasterAttempts() {
         return runningAttempts.stream()

@@ -10,7 +10,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -94,7 +93,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
     private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
-    private volatile BiConsumer<Attempt, Outcome> outcomeListener = (attempt, outcome) -> {};
+    private volatile RunListener outcomeListener = (attempt, outcome, tookNanos) -> {};
     private volatile boolean paused;
 
     /**
@@ -406,7 +405,7 @@ public final class TaskExecutor implements AutoCloseable {
         if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
             runListener.finished(attempt, reported, tookNanos);
         }
-        outcomeListener.accept(attempt, reported);
+        outcomeListener.finished(attempt, reported, tookNanos);
         attempts.finish(runningAttempt, outcome);
     }
 
@@ -464,8 +463,8 @@ public final class TaskExecutor implements AutoCloseable {
         runListener = listener;
     }
 
-    /** Sets a listener that, unlike the {@link RunListener}, also gets the failures of attempts that have finished a step. */
-    public void reportOutcomesTo(BiConsumer<Attempt, Outcome> listener) {
+    /** Sets a listener that, unlike that of {@link #reportRunsTo}, also gets the failures of attempts that have finished a step. */
+    public void reportOutcomesTo(RunListener listener) {
         outcomeListener = listener;
     }
 

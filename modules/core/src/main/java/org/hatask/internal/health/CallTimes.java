@@ -1,5 +1,6 @@
 package org.hatask.internal.health;
 
+import org.jspecify.annotations.Nullable;
 import java.time.Duration;
 
 /**
@@ -20,6 +21,9 @@ final class CallTimes {
      */
     private static final int STARTS_AFTER_GOOD_CALL = 5;
 
+    /** A success does not refute a timeout for this time, because the calls of a hang time out long after its end. */
+    private static final Duration FRESH_TIMEOUT = Duration.ofSeconds(10);
+
     private final long periodNanos;
     private long periodNumber = Long.MIN_VALUE;
     private Period current = new Period();
@@ -30,7 +34,9 @@ final class CallTimes {
     /** The timeouts since the last success. */
     private int timeouts;
 
-    /** The start of the first of those calls. */
+    private @Nullable Long lastTimeoutAt;
+
+    /** The start of the first call that has timed out since the last success. */
     private long timingOutSince;
 
     /** Since when calls have been running without a success. Has no meaning while no call runs. */
@@ -56,9 +62,15 @@ final class CallTimes {
     }
 
     /** Returns the number of timeouts since the last success, including this call. */
-    synchronized int addTimeout(long start) {
+    synchronized int addTimeout(long start, long now) {
+        lastTimeoutAt = now;
         timingOutSince = timeouts == 0 ? start : timingOutSince;
         return ++timeouts;
+    }
+
+    /** Returns whether a call has just timed out, or has timed out within the window and no call has succeeded since. */
+    synchronized boolean timesOut(long now) {
+        return lastTimeoutAt != null && now - lastTimeoutAt < (timeouts > 0 ? 2 * periodNanos : FRESH_TIMEOUT.toNanos());
     }
 
     /** Returns for how long calls have been timing out without a success. */

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Counts the attempts that have failed in a row on one node, and spaces the trials there. A streak covers either one task or all tasks.
  * Times are monotonic nanoseconds. The monitor of this object guards all state.
  */
-final class FailureStreak {
+public final class FailureStreak {
 
     private static final int FAILURES_TO_MARK = 10;
 
@@ -114,16 +114,16 @@ final class FailureStreak {
     }
 
     /** Returns false for a snooze, and for the rejection of a user or an argument. */
-    static boolean isEvidence(Outcome.Failed failed) {
+    public static boolean isEvidence(Outcome.Failed failed) {
         return failed.rejectionTypes().isEmpty() && !failed.isCausedBy(SnoozeException.class);
     }
 
     /** Omits the message, because it may contain the application's data, which must not reach the coordination store. */
-    static String describe(Outcome.Failed failed) {
+    public static String describe(Outcome.Failed failed) {
         return "keeps failing with " + failed.typeNames().stream().findFirst().orElse("an exception");
     }
 
-    static String describeTimeouts(Duration timeout) {
+    public static String describeTimeouts(Duration timeout) {
         return "keeps running into its timeout of " + Durations.format(timeout);
     }
 

@@ -18,7 +18,4 @@ public interface HealthListener {
      * @param living the number of reachable nodes that can receive tasks
      */
     void panicChanged(boolean panic, int sick, int living);
-
-    /** Reports that a task has run past its timeout on several nodes, so the cause is the task and not the nodes. */
-    void sickTaskDetected(SickTask task);
 }

@@ -7,15 +7,13 @@ import java.util.List;
  *
  * @param nodeId the id of the node
  * @param incarnation the incarnation of the node
- * @param overdue the tasks that still run on the node after their timeout
  * @param overloaded the tasks whose calls wait for a thread on the node, although their runs are not slow
  * @param full the tasks without a free slot on the node
  */
 public record HealthReport(
-        String nodeId, String incarnation, List<OverdueTask> overdue, List<String> overloaded, List<String> full) {
+        String nodeId, String incarnation, List<String> overloaded, List<String> full) {
 
     public HealthReport {
-        overdue = List.copyOf(overdue);
         overloaded = List.copyOf(overloaded);
         full = List.copyOf(full);
     }

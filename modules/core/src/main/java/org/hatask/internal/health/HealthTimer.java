@@ -19,12 +19,11 @@ public final class HealthTimer implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor timer = new GuardedScheduler(1, EngineThreads.numbered("ha-health-"));
 
-    /** Starts the timer. Each tick checks this node for stuck tasks, evaluates all nodes, and publishes this node's marks. */
-    public HealthTimer(StuckTaskWatchdog stuckTasks, NodeHealth health, Runnable publishMarks, IdleSleep idleSleep) {
+    /** Starts the timer. Each tick evaluates all nodes, and publishes this node's marks. */
+    public HealthTimer(NodeHealth health, Runnable publishMarks, IdleSleep idleSleep) {
         Runnable tick = () -> {
             long start = System.nanoTime();
             try {
-                stuckTasks.tick();
                 health.tick();
                 publishMarks.run();
                 if (idleSleep.sleepIfIdle(start)) {

@@ -11,18 +11,16 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
-import org.hatask.internal.cluster.NodeMarks.MasterTaskProblem;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
-import org.springframework.util.ClassUtils;
 
 /**
- * Finds the {@code MASTER} tasks whose attempts on this node keep failing or do not return. No other node can run these tasks, so the
- * status must show the problem even if the master stays. {@link HandOverCauses} decides whether it stays.
+ * Finds the {@code MASTER} tasks whose attempts on this node keep failing or do not return. {@link HandOverCauses} decides whether the
+ * master stays. No other node can run these tasks, so a master that they block is an outage, which the status must show at once.
  * Times are monotonic nanoseconds. The monitor of this object guards all state.
  */
 public final class MasterTaskWatch {
@@ -39,52 +37,36 @@ public final class MasterTaskWatch {
     /** After this time without a further failure, failures neither count against the node nor block it. */
     private static final Duration RECENT_FOR = Duration.ofMinutes(1);
 
-    /** Failed calls stay in the status so long that the concern of a rare task does not end between two calls. */
-    static final Duration REPORTED_FOR = Duration.ofHours(1);
-
     /** Keeps the member record small. */
     private static final int MAX_TASKS = 20;
 
     /** Timeouts that lie closer together can be the end of one peak. */
     private static final Duration SHORTEST_HANG = Duration.ofSeconds(3);
 
-    private static final boolean SPRING_WEB_PRESENT =
-            ClassUtils.isPresent("org.springframework.web.ErrorResponse", MasterTaskWatch.class.getClassLoader());
-
-    /**
-     * The calls of one task that have failed since its last success, for the status. Rejected requests are left out, and so are stored
-     * tasks, whose failures have their own concern.
-     */
-    private static final class FailedCalls {
+    /** The direct calls of one task that have timed out in a row. */
+    private static final class Timeouts {
 
         /** The ids of the first {@link #MANY} calls. */
         final Set<String> ids = new HashSet<>();
 
         String how = "";
+        long firstAt;
         long lastAt;
 
-        /** Whether the attempts from {@link #firstAt} on have timed out. Otherwise they have thrown. */
-        boolean timedOut;
-
-        long firstAt;
-
-        void add(String id, String newHow, boolean isTimeout, long now) {
-            boolean isSameKind = !ids.isEmpty() && timedOut == isTimeout;
-            // A reported text stays the same, because each change is a write of the member record.
-            how = isSameKind && areMany() ? how : newHow;
-            firstAt = isSameKind && isRecent(now) ? firstAt : now;
-            if (!areMany()) {
-                ids.add(id);
+        void add(Attempt attempt, long now) {
+            firstAt = !ids.isEmpty() && isRecent(now) ? firstAt : now;
+            if (ids.size() < MANY) {
+                ids.add(attempt.taskId());
             }
-            timedOut = isTimeout;
+            how = FailureStreak.describeTimeouts(attempt.timeout());
             lastAt = now;
         }
 
-        boolean areMany() {
-            return ids.size() >= MANY;
+        boolean showHang(long now) {
+            return ids.size() >= MANY && lastAt - firstAt >= PATIENCE.toNanos() && isRecent(now);
         }
 
-        boolean isRecent(long now) {
+        private boolean isRecent(long now) {
             return now - lastAt < RECENT_FOR.toNanos();
         }
     }
@@ -122,7 +104,7 @@ public final class MasterTaskWatch {
     }
 
     private final Map<String, Streak> streaks = new HashMap<>();
-    private final Map<String, FailedCalls> failedCalls = new HashMap<>();
+    private final Map<String, Timeouts> timeouts = new HashMap<>();
     private final Function<String, @Nullable Duration> usualDuration;
     private @Nullable Long lastSuccessAt;
 
@@ -140,19 +122,17 @@ public final class MasterTaskWatch {
         synchronized (this) {
             if (outcome instanceof Outcome.Succeeded) {
                 streaks.remove(task.name());
-                failedCalls.remove(task.name());
+                timeouts.remove(task.name());
                 streaks.values().forEach(streak -> streak.evidence = 0);
                 lastSuccessAt = now;
             } else if (outcome instanceof Outcome.Failed failed && FailureStreak.isEvidence(failed)) {
                 streak(task).add(FailureStreak.describe(failed), false, false, now);
-                if (!task.isStored() && !isRejectedRequest(task, failed.error())) {
-                    failedCalls(task).add(attempt.taskId(), FailureStreak.describe(failed), false, now);
-                }
+                timeouts.remove(task.name());
             } else if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut()) {
                 String how = FailureStreak.describeTimeouts(attempt.timeout());
                 streak(task).add(how, true, FailureStreak.ranWholeTimeout(attempt.timeout(), tookNanos), now);
                 if (!task.isStored()) {
-                    failedCalls(task).add(attempt.taskId(), how, true, now);
+                    timeouts.computeIfAbsent(task.name(), name -> new Timeouts()).add(attempt, now);
                 }
             }
         }
@@ -160,16 +140,6 @@ public final class MasterTaskWatch {
 
     private Streak streak(TaskDefinition task) {
         return streaks.computeIfAbsent(task.name(), name -> new Streak());
-    }
-
-    private FailedCalls failedCalls(TaskDefinition task) {
-        return failedCalls.computeIfAbsent(task.name(), name -> new FailedCalls());
-    }
-
-    /** Returns whether the application declares the exception as its answer to a bad request. */
-    static boolean isRejectedRequest(TaskDefinition task, Throwable error) {
-        return task.retry().noRetryFor().stream().anyMatch(type -> type.isInstance(error))
-                || (SPRING_WEB_PRESENT && ClientErrors.includes(error));
     }
 
     /** Returns whether many attempts of any tasks have recently failed, and none has succeeded since. */
@@ -205,14 +175,15 @@ public final class MasterTaskWatch {
                 && (streak == null || !streak.hangs || !streak.isRecent(now));
     }
 
-    /** Returns the problems by task name. */
-    public synchronized Map<String, MasterTaskProblem> problems(List<OpenAttempt> attempts, long now) {
-        boolean nothingSucceeds = lastSuccessAt == null || now - lastSuccessAt >= PATIENCE.toNanos();
-        TreeMap<String, MasterTaskProblem> problems = new TreeMap<>();
-        failedCalls.forEach((task, calls) -> {
-            if (calls.areMany() && now - calls.lastAt < REPORTED_FOR.toNanos()) {
-                boolean hangs = calls.timedOut && calls.lastAt - calls.firstAt >= PATIENCE.toNanos();
-                problems.put(task, new MasterTaskProblem(calls.how, hangs && nothingSucceeds && calls.isRecent(now)));
+    /** Returns how each task hangs that blocks this master: many of its calls time out or do not return, and no task succeeds. */
+    public synchronized Map<String, String> blockingTasks(List<OpenAttempt> attempts, long now) {
+        if (lastSuccessAt != null && now - lastSuccessAt < PATIENCE.toNanos()) {
+            return Map.of();
+        }
+        TreeMap<String, String> blocking = new TreeMap<>();
+        timeouts.forEach((task, calls) -> {
+            if (calls.showHang(now)) {
+                blocking.put(task, calls.how);
             }
         });
         // The calls in the queue count too, because they may wait behind one hanging call of their key.
@@ -223,23 +194,14 @@ public final class MasterTaskWatch {
                 .toList();
         Set<TaskDefinition> hanging =
                 late.stream().filter(this::hangs).map(OpenAttempt::task).collect(Collectors.toSet());
-        boolean manyHang =
-                late.stream().map(OpenAttempt::task).filter(hanging::contains).count() >= MANY;
-        for (OpenAttempt attempt : late) {
-            Duration allowed = allowedTime(attempt.task());
-            if (attempt.runningFor().compareTo(allowed) >= 0) {
-                problems.merge(
-                        attempt.task().name(),
-                        new MasterTaskProblem(
-                                "has not returned for more than " + Durations.format(allowed),
-                                manyHang && nothingSucceeds && hanging.contains(attempt.task())),
-                        (known, added) -> known.blocking() ? known : added);
-            }
+        if (late.stream().map(OpenAttempt::task).filter(hanging::contains).count() >= MANY) {
+            hanging.forEach(task ->
+                    blocking.putIfAbsent(task.name(), "has not returned for more than " + Durations.format(allowedTime(task))));
         }
-        while (problems.size() > MAX_TASKS) {
-            problems.pollLastEntry();
+        while (blocking.size() > MAX_TASKS) {
+            blocking.pollLastEntry();
         }
-        return problems;
+        return blocking;
     }
 
     /** Returns whether the attempt runs longer than its task declares, or far longer than usual. */

@@ -85,6 +85,12 @@ final class NodeBreaker {
     /** When the latest call that was slow by a comparison leaves the window. */
     private long slowUntilNanos;
 
+    /** When the latest call that shows a fault of the node itself leaves the window. */
+    private long ownFaultUntilNanos;
+
+    /** See {@link #hasOwnFault}. */
+    private volatile boolean ownFault;
+
     /** The decision of the {@link ExclusionGuard}. Written under the monitor of {@link NodeHealth}. */
     private volatile boolean excluded;
 
@@ -96,6 +102,7 @@ final class NodeBreaker {
         this.nanoTime = nanoTime;
         this.lastReachedNanos = nanoTime.getAsLong();
         this.slowUntilNanos = lastReachedNanos;
+        this.ownFaultUntilNanos = lastReachedNanos;
     }
 
     Node node() {
@@ -153,6 +160,11 @@ final class NodeBreaker {
 
     synchronized void onSlowCall() {
         slowUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
+        ownFaultUntilNanos = slowUntilNanos;
+    }
+
+    synchronized void onLostCall() {
+        ownFaultUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
     }
 
     synchronized boolean hasRecentSlowCall(long now) {
@@ -244,6 +256,12 @@ final class NodeBreaker {
         generation++;
         probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
         idleSinceNanos = nanoTime.getAsLong();
+        ownFault = switch (breakerState) {
+            case FORCED_OPEN -> true;
+            case OPEN -> ownFault || (sickReason == null && idleSinceNanos - ownFaultUntilNanos < 0);
+            case HALF_OPEN -> ownFault;
+            case CLOSED, DISABLED, METRICS_ONLY -> false;
+        };
         sickSinceNanos = before == State.CLOSED ? idleSinceNanos : sickSinceNanos;
         setStatus(statusAfter(before, sickReason), unreachable);
         return true;
@@ -294,6 +312,14 @@ final class NodeBreaker {
     synchronized boolean isSick() {
         refresh();
         return breakerState == State.OPEN || breakerState == State.HALF_OPEN || breakerState == State.FORCED_OPEN;
+    }
+
+    /**
+     * Returns whether the node is sick because its calls were slow by a comparison or were lost, or because of an operator. Timeouts alone
+     * do not show that the node is the cause.
+     */
+    boolean hasOwnFault() {
+        return ownFault;
     }
 
     void setExcluded(boolean excluded) {

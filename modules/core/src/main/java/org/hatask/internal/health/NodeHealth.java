@@ -1,5 +1,6 @@
 package org.hatask.internal.health;
 
+import java.util.stream.Stream;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.time.Clock;
 import java.time.Duration;
@@ -42,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  * call counts as slow without a timer of its own. A call in flight or a member that is not up prevents the {@link
  * IdleSleep} of that timer.
  *
- * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes,
- * the exclusions and the overdue tasks. A calling thread takes the monitor only for an unknown node, or
+ * <p>Each {@link NodeBreaker} owns the status of one node. The monitor of this object guards the set of known nodes
+ * and the exclusions. A calling thread takes the monitor only for an unknown node, or
  * when its call changes the state of a node. Lock order: this object, a {@link TrackedCall}, a {@link NodeBreaker}.
  */
 public final class NodeHealth implements NodeHealthGate {
@@ -56,6 +57,11 @@ public final class NodeHealth implements NodeHealthGate {
 
     /** A longer call needs a comparison to show that its node is fast. */
     private static final Duration LONG_CALL = Duration.ofSeconds(1);
+
+    /** A node hangs if the calls in all its slots have been timing out for this time, and for many usual calls of another node. */
+    private static final Duration SHORTEST_HANG = Duration.ofMinutes(1);
+
+    private static final int USUAL_CALLS_PER_HANG = 5;
 
     /**
      * The time after which a call of one task to one node is slow.
@@ -77,8 +83,6 @@ public final class NodeHealth implements NodeHealthGate {
     private final LongSupplier nanoTime;
     private final Clock clock;
     private final IdleSleep idleSleep;
-    private final OverdueTaskAttribution attribution;
-    private final HangingTasks hangingTasks = new HangingTasks();
 
     private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
 
@@ -95,13 +99,11 @@ public final class NodeHealth implements NodeHealthGate {
     private volatile Map<String, HealthReport> lastReports = Map.of();
 
     private volatile boolean panic;
-    private volatile List<SickTask> sickTasks = List.of();
 
     /**
      * Creates the health tracker.
      *
      * @param registry holds the nodes' circuit breakers
-     * @param defaultTimeout the default timeout of a call; an overdue task is remembered for twice as long
      * @param view returns the current cluster view
      * @param reachabilityTest tests whether another node was reachable recently
      * @param reports returns the latest report of each node that has sent one, including this node
@@ -111,7 +113,6 @@ public final class NodeHealth implements NodeHealthGate {
     public NodeHealth(
             FailureSettings settings,
             NodeBreakers registry,
-            Duration defaultTimeout,
             Supplier<ClusterView> view,
             Predicate<Node> reachabilityTest,
             Supplier<? extends Collection<HealthReport>> reports,
@@ -128,7 +129,6 @@ public final class NodeHealth implements NodeHealthGate {
         this.nanoTime = nanoTime;
         this.clock = clock;
         this.idleSleep = idleSleep;
-        this.attribution = new OverdueTaskAttribution(defaultTimeout.multipliedBy(2), clock);
     }
 
     // --- dispatch
@@ -213,9 +213,6 @@ public final class NodeHealth implements NodeHealthGate {
         /** Whether other calls have waited at this caller during this call. A weak node's calls outlast the queue of a fan-out. */
         private volatile boolean othersHaveWaited;
 
-        /** Whether the task has hung on several nodes during this call. */
-        private volatile boolean taskHasHung;
-
         TrackedCall(NodeBreaker breaker, Attempt attempt, @Nullable SlotUse slotUse, int generation, long startNanos) {
             this.breaker = breaker;
             this.attempt = attempt;
@@ -254,10 +251,9 @@ public final class NodeHealth implements NodeHealthGate {
                 times.addFinished(tookNanos, succeeded, now);
             }
             times.removeRunning(startNanos);
-            if (succeeded) {
-                hangingTasks.onSuccess(attempt.task(), tookNanos, now);
-            } else if (taskHasHung) {
-                // The task is the cause, so this outcome says nothing about the node.
+            boolean timedOut = outcome instanceof Outcome.Unknown unknown && unknown.timedOut();
+            int timeouts = timedOut ? times.addTimeout(now - countedNanos(now), now) : 0;
+            if (timedOut && timesOutOnAllOthers(now)) {
                 recordWithoutEvidence();
                 return;
             }
@@ -284,24 +280,79 @@ public final class NodeHealth implements NodeHealthGate {
             } else if (!threshold.blamesNode() && !(outcome instanceof Outcome.Unknown)) {
                 signal = HealthSignal.NONE;
             }
+            if (signal == HealthSignal.BAD && outcome instanceof Outcome.Unknown && !timedOut) {
+                breaker.onLostCall();
+            }
             boolean changed = record(signal, counted, threshold);
-            if (outcome instanceof Outcome.Unknown unknown && unknown.timedOut() && showsHang(tookNanos, now)) {
-                onLongCallTimeout(breaker, asOverdue(tookNanos));
-            } else if (changed) {
+            if (timedOut && showsHang(tookNanos, timeouts, now)) {
+                // Long calls are too rare to fill the window of a circuit breaker.
+                breaker.quarantine("task " + attempt.task().name() + " (" + attempt.taskId()
+                        + ") has not finished within its timeout");
+                changed = true;
+            }
+            if (changed) {
                 excludeAndPublish();
             }
         }
 
-        /** Returns whether this call has used up a long timeout, or whether the calls in all slots of the node have long been timing out. */
-        private boolean showsHang(long tookNanos, long now) {
+        /**
+         * Returns whether the task has the same trouble on all other nodes that have had calls of it. The task is then the cause, and this
+         * call shows nothing about its node. Otherwise a hanging partner would cost each node the calls of its other tasks.
+         */
+        private boolean timesOutOnAllOthers(long now) {
+            String task = attempt.task().name();
+            boolean found = false;
+            for (Node other : otherNodes().toList()) {
+                CallTimes otherTimes = breaker(other).times(task);
+                if (other.marks().fails(task) || otherTimes.timesOut(now) || hasSimilarCall(other, now)) {
+                    found = true;
+                } else if (!Double.isNaN(otherTimes.highMean(now))) {
+                    return false;
+                }
+            }
+            return found;
+        }
+
+        /** Returns whether a call of the task has been running on the other node for at least three quarters of this call's time. */
+        private boolean hasSimilarCall(Node other, long now) {
+            long similar = countedNanos(now) / 4 * 3;
+            return callsInFlight.stream()
+                    .anyMatch(call -> call.breaker.node().isSameProcessAs(other)
+                            && call.attempt.task().name().equals(attempt.task().name())
+                            && call.countedNanos(now) >= similar);
+        }
+
+        private Stream<Node> otherNodes() {
+            TaskDefinition task = attempt.task();
+            return EligibleNodes.all(view.get(), task)
+                    .filter(other -> !other.isSameProcessAs(breaker.node())
+                            && task.placement().role() != Role.MASTER);
+        }
+
+        /** Returns a high estimate of the task's mean time on the best other node, if such a node has had calls. */
+        private OptionalDouble bestOtherMean(long now) {
+            return otherNodes()
+                    .filter(other -> takesWork(other, attempt.task()))
+                    .mapToDouble(other -> breaker(other).times(attempt.task().name()).highMean(now))
+                    .filter(mean -> !Double.isNaN(mean))
+                    .min();
+        }
+
+        /**
+         * Returns whether this call has used up a long timeout, or whether the calls in all slots of the node have long been timing out
+         * while the task succeeds on another node.
+         */
+        private boolean showsHang(long tookNanos, int timeouts, long now) {
             Duration timeout = attempt.timeout();
             if (timeout.compareTo(TaskDefinition.LONG_TIMEOUT) >= 0
                     && tookNanos + TIMEOUT_TOLERANCE.toNanos() >= timeout.toNanos()) {
                 return true;
             }
+            long timingOutFor = times.timingOutFor(now).toNanos();
             return slotUse != null
-                    && times.addTimeout(now - countedNanos(now)) >= slotUse.slots()
-                    && hangingTasks.hangsOnOneNode(attempt.task().name(), times.timingOutFor(now), now);
+                    && timeouts >= slotUse.slots()
+                    && timingOutFor >= Math.max(SHORTEST_HANG.toNanos(), slowAfterNanos)
+                    && USUAL_CALLS_PER_HANG * bestOtherMean(now).orElse(Double.POSITIVE_INFINITY) < (double) timingOutFor;
         }
 
         @Override
@@ -314,11 +365,6 @@ public final class NodeHealth implements NodeHealthGate {
 
         private void recordWithoutEvidence() {
             record(HealthSignal.NONE, 0, new SlowThreshold(slowAfterNanos, false, 0));
-        }
-
-        OverdueTask asOverdue(long tookNanos) {
-            return new OverdueTask(
-                    attempt.task().name(), attempt.taskId(), breaker.node().id(), tookNanos / 1_000_000);
         }
 
         void recordIfSlow(SlowThreshold threshold, long now) {
@@ -336,19 +382,14 @@ public final class NodeHealth implements NodeHealthGate {
             if (task.direct().slowAfterIsSet() && !task.direct().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
                 return new SlowThreshold(slowAfterNanos, true, slowAfterNanos);
             }
-            OptionalDouble best = EligibleNodes.all(view.get(), task)
-                    .filter(other -> !other.isSameProcessAs(breaker.node())
-                            && task.placement().role() != Role.MASTER)
-                    .filter(other -> takesWork(other, task))
-                    .mapToDouble(other -> breaker(other).times(task.name()).highMean(now))
-                    .filter(mean -> !Double.isNaN(mean))
-                    .min();
+            OptionalDouble best = bestOtherMean(now);
             if (best.isEmpty()) {
                 return new SlowThreshold(
                         task.placement().hasChoiceOfNodes()
                                 ? task.direct().slowAfterAlone().toNanos()
                                 : Long.MAX_VALUE,
-                        true,
+                        // The other nodes are missing from the comparison because they fail this task.
+                        otherNodes().noneMatch(other -> other.marks().fails(task.name())),
                         0);
             }
             long tolerated = (long) (2 * best.getAsDouble());
@@ -379,8 +420,6 @@ public final class NodeHealth implements NodeHealthGate {
         reports.get().forEach(report -> latest.put(report.incarnation(), report));
         lastReports = latest;
         checkCalls(latest, now);
-        attribution.forgetHangs(task -> hangingTasks.hasRecentSuccess(task, now));
-        updateAttribution(findHangingCalls(now), List.of(), latest.values(), now);
         breakers.forEach((incarnation, breaker) -> updateReachability(breaker, latest.containsKey(incarnation)));
         breakers.values().forEach(NodeBreaker::tick);
         excludeAndPublish();
@@ -429,30 +468,6 @@ public final class NodeHealth implements NodeHealthGate {
         overloads = found;
     }
 
-    /** Returns the late calls of the tasks that hang on several nodes. The {@link MasterTaskWatch} checks {@code MASTER} tasks. */
-    private List<OverdueTask> findHangingCalls(long now) {
-        Map<String, List<OverdueTask>> late = new HashMap<>();
-        Map<String, Integer> waiting = new HashMap<>();
-        for (TrackedCall call : callsInFlight) {
-            TaskDefinition task = call.attempt.task();
-            long counted = call.countedNanos(now);
-            SlotUse slotUse = call.slotUse;
-            int waitingCalls = slotUse == null ? 0 : slotUse.waitingCalls();
-            if (counted > call.slowAfterNanos
-                    && task.placement().role() != Role.MASTER
-                    && hangingTasks.isLate(task.name(), call.startNanos, counted, waitingCalls > 0, now)) {
-                late.computeIfAbsent(task.name(), name -> new ArrayList<>()).add(call.asOverdue(counted));
-                waiting.merge(task.name(), waitingCalls, Math::max);
-            }
-        }
-        late.entrySet()
-                .removeIf(calls -> !HangingTasks.showHang(calls.getValue(), waiting.getOrDefault(calls.getKey(), 0)));
-        callsInFlight.stream()
-                .filter(call -> late.containsKey(call.attempt.task().name()))
-                .forEach(call -> call.taskHasHung = true);
-        return late.values().stream().flatMap(List::stream).toList();
-    }
-
     /** Ignores the last report of an unreachable node, which may have frozen since. */
     private boolean isOverloaded(Node node, TaskDefinition task, Map<String, HealthReport> latest) {
         HealthReport report = latest.get(node.incarnation());
@@ -499,24 +514,6 @@ public final class NodeHealth implements NodeHealthGate {
         // An operator can change the state at any time.
         circuitBreaker.getEventPublisher().onStateTransition(event -> idleSleep.wake());
         return new NodeBreaker(node, circuitBreaker, settings, nanoTime);
-    }
-
-    private void updateAttribution(
-            List<OverdueTask> hanging, List<OverdueTask> timedOut, Collection<HealthReport> latest, long now) {
-        List<OverdueTask> all = new ArrayList<>(timedOut);
-        latest.forEach(report -> all.addAll(report.overdue()));
-        attribution.update(hanging, all, now).forEach(listener::sickTaskDetected);
-        sickTasks = attribution.sickTasks();
-    }
-
-    /** Quarantines the node, unless the task is the cause. Long calls are too rare to fill the window of a circuit breaker. */
-    private synchronized void onLongCallTimeout(NodeBreaker breaker, OverdueTask overdue) {
-        updateAttribution(List.of(), List.of(overdue), reports.get(), nanoTime.getAsLong());
-        if (attribution.isNodeResponsible(overdue.task(), overdue.nodeId())) {
-            breaker.quarantine(
-                    "task " + overdue.task() + " (" + overdue.taskId() + ") has not finished within its timeout");
-        }
-        excludeAndPublish();
     }
 
     /**
@@ -592,13 +589,12 @@ public final class NodeHealth implements NodeHealthGate {
         return panic;
     }
 
-    /** Returns the tasks that were recently overdue on several nodes. */
-    public List<SickTask> sickTasks() {
-        return sickTasks;
-    }
-
-    /** Returns whether an overdue task is attributed to the given node, and not to the task itself or another node. */
-    public synchronized boolean isNodeResponsible(String task, String nodeId) {
-        return attribution.isNodeResponsible(task, nodeId);
+    /** Returns the sorted ids of the sick nodes that are themselves the cause. Timeouts alone do not show that. */
+    public List<String> faultyNodes() {
+        return breakers.values().stream()
+                .filter(NodeBreaker::hasOwnFault)
+                .map(breaker -> breaker.node().id())
+                .sorted()
+                .toList();
     }
 }

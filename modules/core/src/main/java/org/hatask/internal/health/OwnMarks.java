@@ -88,7 +88,7 @@ public final class OwnMarks {
                 failingTasks(view.self(), tasks),
                 handsOver ? view.self().id() + " cannot do its work: " + cause : null,
                 backingOff,
-                masterTasks.problems(attempts, now),
+                masterTasks.blockingTasks(attempts, now),
                 causes.nextSucceedingTasks(view, tasks, now).stream()
                         .limit(MAX_TASKS)
                         .toList());

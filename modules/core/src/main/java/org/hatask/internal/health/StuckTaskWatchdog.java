@@ -1,60 +1,43 @@
 package org.hatask.internal.health;
 
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import java.util.function.BiPredicate;
-import java.util.function.Supplier;
+import java.util.Set;
+import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.RunningAttempts.Overrun;
-import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Detects task executions (attempts) on this node that keep running although they were interrupted at their timeout.
- * Five seconds after the timeout, such an attempt is <em>overdue</em> and is reported in heartbeats. Ten seconds after
- * the timeout, the attempt is <em>stuck</em>, and makes this node unfit if the node is responsible.
+ * Five seconds after the timeout, such an attempt is <em>overdue</em>, and its task appears in the member record. Ten seconds after
+ * the timeout, the attempt is <em>stuck</em>. It then makes this node unfit, unless the task has been overdue on another member too.
+ * Otherwise one faulty task would take every node out of use in turn.
  *
- * <p>The health timer calls {@link #tick} and owns all state. Other threads read an immutable snapshot.
+ * <p>The caller of {@link #check} owns all state. Other threads read an immutable snapshot.
  */
 public final class StuckTaskWatchdog {
 
-    private static final Duration OVERDUE_AFTER = Duration.ofSeconds(5);
+    public static final Duration OVERDUE_AFTER = Duration.ofSeconds(5);
     private static final Duration STUCK_AFTER = Duration.ofSeconds(10);
 
-    private final TaskExecutor executor;
-    private final Supplier<String> nodeId;
-    private final BiPredicate<String, String> nodeResponsible;
+    /** The tasks that have also been overdue on another member since they became overdue here. */
+    private final Set<String> excused = new HashSet<>();
 
     private volatile WatchdogStatus state = WatchdogStatus.HEALTHY;
 
     /**
-     * A snapshot of the overdue tasks on this node.
+     * A snapshot of the overdue attempts on this node.
      *
-     * @param unfit the reason why a stuck task makes this node unfit, or null
-     * @param overdue the overdue tasks
-     * @param stuck the number of overdue tasks that are stuck
+     * @param unfit the reason why a stuck attempt makes this node unfit, or null
+     * @param tasks the sorted names of the tasks with an overdue attempt
+     * @param overdue the number of overdue attempts
+     * @param stuck the number of overdue attempts that are stuck
      */
-    public record WatchdogStatus(@Nullable String unfit, List<OverdueTask> overdue, int stuck) {
+    public record WatchdogStatus(@Nullable String unfit, List<String> tasks, int overdue, int stuck) {
 
-        static final WatchdogStatus HEALTHY = new WatchdogStatus(null, List.of(), 0);
-
-        public WatchdogStatus {
-            overdue = List.copyOf(overdue);
-        }
-    }
-
-    /**
-     * Creates a watchdog.
-     *
-     * @param nodeId returns the id of this node
-     * @param nodeResponsible tests, for a task name and a node id, whether the node is responsible for the task being overdue
-     */
-    public StuckTaskWatchdog(
-            TaskExecutor executor, Supplier<String> nodeId, BiPredicate<String, String> nodeResponsible) {
-        this.executor = executor;
-        this.nodeId = nodeId;
-        this.nodeResponsible = nodeResponsible;
+        static final WatchdogStatus HEALTHY = new WatchdogStatus(null, List.of(), 0, 0);
     }
 
     /** Returns the result of the last check. */
@@ -62,39 +45,36 @@ public final class StuckTaskWatchdog {
         return state;
     }
 
-    /** Checks the running attempts. Called by the health timer several times a second. */
-    @SuppressWarnings("ReferenceEquality") // The constant is a marker.
-    public void tick() {
-        List<Overrun> overruns = executor.attempts().overruns(OVERDUE_AFTER);
-        WatchdogStatus before = state;
-        if (overruns.isEmpty() && before == WatchdogStatus.HEALTHY) {
+    /** Updates the state from the attempts that still run {@link #OVERDUE_AFTER} their timeout. */
+    public void check(List<Overrun> overruns, ClusterView view) {
+        if (overruns.isEmpty()) {
+            excused.clear();
+            state = WatchdogStatus.HEALTHY;
             return;
         }
-        String ownNodeId = nodeId.get();
-        List<OverdueTask> overdue = new ArrayList<>();
-        String unfit = null;
-        int stuck = 0;
-        for (Overrun overrun : overruns) {
-            Attempt attempt = overrun.attempt();
-            overdue.add(new OverdueTask(
-                    attempt.task().name(),
-                    attempt.taskId(),
-                    ownNodeId,
-                    overrun.runningFor().toMillis()));
-            if (overrun.excess().compareTo(STUCK_AFTER) < 0) {
-                continue;
-            }
-            stuck++;
-            if (unfit == null && nodeResponsible.test(attempt.task().name(), ownNodeId)) {
-                unfit = "task " + attempt.task().name() + " (" + attempt.taskId()
-                        + ") has not finished after its timeout of "
-                        + attempt.timeoutText() + ", although it was interrupted";
-            }
-        }
-        if (unfit != null && before.unfit() != null) {
-            // Keep the first reason, even if further tasks get stuck.
-            unfit = before.unfit();
-        }
-        state = overdue.isEmpty() ? WatchdogStatus.HEALTHY : new WatchdogStatus(unfit, overdue, stuck);
+        List<String> tasks = overruns.stream()
+                .map(overrun -> overrun.attempt().task().name())
+                .distinct()
+                .sorted()
+                .toList();
+        view.otherMembers().forEach(node -> excused.addAll(node.work().overdue()));
+        excused.retainAll(tasks);
+        List<Attempt> stuck = overruns.stream()
+                .filter(overrun -> overrun.excess().compareTo(STUCK_AFTER) >= 0)
+                .map(Overrun::attempt)
+                .toList();
+        String known = state.unfit();
+        String unfit = stuck.stream()
+                .filter(attempt -> !excused.contains(attempt.task().name()))
+                .findFirst()
+                // Keep the first reason, even if further attempts get stuck.
+                .map(attempt -> known != null ? known : describe(attempt))
+                .orElse(null);
+        state = new WatchdogStatus(unfit, tasks, overruns.size(), stuck.size());
+    }
+
+    private static String describe(Attempt stuck) {
+        return "task " + stuck.task().name() + " (" + stuck.taskId() + ") has not finished after its timeout of "
+                + stuck.timeoutText() + ", although it was interrupted";
     }
 }

@@ -3,7 +3,8 @@
  *
  * <p>Each node decides the verdicts from unreachable to overloaded for its own calls, in {@code NodeHealth}. The other verdicts are
  * <em>marks</em>, which a node publishes about itself in its member record. {@code Verdict} applies the marks to work of all kinds.
- * A restarted node inherits no verdict.
+ * A restarted node inherits no verdict. A verdict is quick, and may be wrong. So the package {@code diagnosis} decides which failures
+ * are reported.
  *
  * <table>
  *   <caption>The verdicts on a node</caption>
@@ -15,8 +16,8 @@
  *   <tr><th>sick ({@code NodeBreaker})
  *       <td>Too many of this node's calls were slow or unanswered ({@code FailureSettings}), or one call has used up
  *           a long timeout. By default, slow means slower than on another node ({@code CallTimes}), and no call is slow
- *           while calls wait for slots ({@code SlotUse}). Or the calls in all slots of a task keep timing out ({@code
- *           HangingTasks}). Or an operator has forced the circuit breaker open.
+ *           while calls wait for slots ({@code SlotUse}). Or the calls in all slots of a task keep timing out while it
+ *           succeeds elsewhere. A timeout does not count if the task times out on all nodes. Or an operator has forced the circuit breaker open.
  *       <td>Excluded from calls, within the limits of the {@code ExclusionGuard}.
  *       <td>Probing follows after a waiting time, the <em>quarantine</em>. Only the operator ends a forced state.
  *   <tr><th>probing ({@code NodeBreaker})
@@ -34,7 +35,7 @@
  *       <td>The application is ready.
  *   <tr><th>unfit ({@code OwnMarks})
  *       <td>The application is unready or broken, or a task still runs 10s after its timeout ({@code
- *           StuckTaskWatchdog}) and {@code OverdueTaskAttribution} attributes this to the node.
+ *           StuckTaskWatchdog}), and on no other member.
  *       <td>Like starting.
  *       <td>The evidence ends.
  *   <tr><th>failing ({@code FailureStreak})

@@ -18,7 +18,6 @@ import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.NodeCondition;
-import org.hatask.internal.health.SickTask;
 import org.hatask.internal.value.Events;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -189,17 +188,6 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
                             + " so they receive no calls while other nodes are healthy",
                     clusterName);
         }
-    }
-
-    /** Logs that a task hangs, or has run past its timeout, on several nodes. */
-    public void sickTaskDetected(SickTask task) {
-        log.warn(
-                "Task {} is overdue on nodes {} of cluster '{}'. The task is the likely cause, so no further node is "
-                        + "excluded from calls because of this task."
-                        + " Take a thread dump, and check the services and locks that the task waits for",
-                task.task(),
-                task.nodes(),
-                clusterName);
     }
 
     /** Publishes an event without logging the event. */

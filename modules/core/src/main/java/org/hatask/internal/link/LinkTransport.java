@@ -379,9 +379,6 @@ public final class LinkTransport implements AutoCloseable {
 
         @Override
         public void onReport(Link link, NodeReport received) {
-            if (!received.overdue().isEmpty()) {
-                problemListener.run();
-            }
             reportListeners.forEach(listener ->
                     listener.onReport(link.peer().nodeId(), link.peer().incarnation(), received));
         }

@@ -80,7 +80,7 @@ final class PeerMonitor {
                     "Failed to build this node's report; the heartbeat is sent without load and running tasks"
                             + ". The next heartbeat tries again",
                     e);
-            return FrameCodec.encodeHeartbeat(NodeReport.capture(0, List.of(), List.of()));
+            return FrameCodec.encodeHeartbeat(NodeReport.capture(0, List.of()));
         }
     }
 

@@ -92,7 +92,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     private final TaskCodec codec;
     private final TaskExecutor executor;
     private final NodeHealth health;
-    private final StuckTaskWatchdog watchdog;
+    private final StuckTaskWatchdog watchdog = new StuckTaskWatchdog();
     private final Verdict verdict;
     private final MarkPublisher marks;
     private final @Nullable MemoryPort memoryPort;
@@ -138,7 +138,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
         // The executor starts a thread, so the actions that the application can make fail come first.
         executor = newExecutor(observer, tests);
-        watchdog = new StuckTaskWatchdog(executor, () -> self().id(), health::isNodeResponsible);
         verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
         MasterTaskWatch masterTasks = new MasterTaskWatch(executor::usualDuration);
         executor.reportRunsTo((attempt, outcome, tookNanos) -> {
@@ -178,7 +177,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
             transport.setMembers(after.members());
         });
         deadline.failCallsWith(dispatcher, executor, transport);
-        healthTimer = new HealthTimer(watchdog, health, marks::tick, idleSleep);
+        healthTimer = new HealthTimer(health, marks::tick, idleSleep);
     }
 
     private Node self() {
@@ -216,10 +215,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return new NodeHealth(
                 settings.failureDetection(),
                 new NodeBreakers(registry, settings.failureDetection(), System::nanoTime, Clock.systemUTC()),
-                settings.dispatchTimeout(),
                 cluster.state()::view,
                 node -> transport.isReachable(node),
-                () -> HealthReports.latest(self(), executor, watchdog.state(), transport.links()),
+                () -> HealthReports.latest(self(), executor, transport.links()),
                 new HealthReports(cluster.eventThread, cluster.events()),
                 System::nanoTime,
                 Clock.systemUTC(),
@@ -228,7 +226,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
     private LinkTransport newTransport(Connector connector) {
         TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
-        Supplier<NodeReport> report = () -> HealthReports.own(executor, watchdog.state())
+        Supplier<NodeReport> report = () -> HealthReports.own(executor)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector);
     }

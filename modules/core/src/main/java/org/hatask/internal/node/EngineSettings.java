@@ -25,7 +25,6 @@ public record EngineSettings(
         boolean crashTakeover,
         boolean onlyMasterAcceptsTraffic,
         @Nullable Map<String, Integer> partitions,
-        Duration dispatchTimeout,
         double retryShare,
         ExecutorSettings executor,
         FailureSettings failureDetection,

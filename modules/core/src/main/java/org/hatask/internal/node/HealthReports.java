@@ -11,8 +11,6 @@ import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.HealthListener;
 import org.hatask.internal.health.HealthReport;
 import org.hatask.internal.health.NodeCondition;
-import org.hatask.internal.health.SickTask;
-import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.lifecycle.ClusterEvents;
 import org.hatask.internal.link.LinkInfo;
 import org.hatask.internal.link.protocol.NodeReport;
@@ -24,30 +22,30 @@ import org.hatask.internal.link.protocol.NodeReport;
 record HealthReports(Executor eventExecutor, ClusterEvents events) implements HealthListener {
 
     /** Returns the report for the next heartbeat of this node. */
-    static NodeReport own(TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus stuck) {
+    static NodeReport own(TaskExecutor executor) {
         List<NodeReport.RunningTask> running = executor.attempts().oldest(NodeReport.MAX_RUNNING).stream()
                 .map(task -> new NodeReport.RunningTask(
                         task.task(), task.taskId(), task.age().toMillis()))
                 .toList();
-        return NodeReport.capture(executor.inFlight(), running, stuck.overdue())
+        return NodeReport.capture(executor.inFlight(), running)
                 .withBusyTasks(executor.overloadedTasks(), executor.fullTasks());
     }
 
-    /** Returns what each node, including this node, last reported about its own overdue and busy tasks. */
+    /** Returns what each node, including this node, last reported about its own busy tasks. */
     static List<HealthReport> latest(
-            Node self, TaskExecutor executor, StuckTaskWatchdog.WatchdogStatus ownStatus, List<LinkInfo> links) {
+            Node self, TaskExecutor executor, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             latest.merge(link.incarnation(), link, (a, b) -> a.reportedAt() > b.reportedAt() ? a : b);
         }
         List<HealthReport> reports = new ArrayList<>();
         reports.add(new HealthReport(
-                self.id(), self.incarnation(), ownStatus.overdue(), executor.overloadedTasks(), executor.fullTasks()));
+                self.id(), self.incarnation(), executor.overloadedTasks(), executor.fullTasks()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
                 reports.add(new HealthReport(
-                        link.nodeId(), incarnation, report.overdue(), report.overloaded(), report.full()));
+                        link.nodeId(), incarnation, report.overloaded(), report.full()));
             }
         });
         return reports;
@@ -61,11 +59,6 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
     @Override
     public void panicChanged(boolean panic, int sick, int living) {
         publish(() -> events.panicChanged(panic, sick, living));
-    }
-
-    @Override
-    public void sickTaskDetected(SickTask task) {
-        publish(() -> events.sickTaskDetected(task));
     }
 
     private void publish(Runnable notification) {

@@ -1,8 +1,14 @@
 package org.hatask.internal.node;
 
+import org.hatask.internal.execute.RunningAttempts;
+import org.hatask.internal.health.StuckTaskWatchdog;
+import org.hatask.internal.diagnosis.TaskCounter;
+import org.hatask.internal.diagnosis.DiagnosisRounds;
+import org.hatask.internal.cluster.WorkReport;
+import org.hatask.internal.cluster.Diagnosis;
+import org.hatask.internal.cluster.Coordination;
 import java.time.Duration;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,11 +22,9 @@ import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.WorkMarks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.OwnMarks;
-import org.hatask.internal.health.ThrowingTasks;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.supervision.IdleSleep;
@@ -30,8 +34,8 @@ import org.slf4j.LoggerFactory;
 import org.springframework.context.ConfigurableApplicationContext;
 
 /**
- * Publishes the marks of this node in its member record and in the log, and lists the marks of all members for the status and the
- * {@link HealthEvents}. The package {@code health} defines the terms. The monitor of this object guards the fields.
+ * Publishes the marks and the work report of this node in its member record, logs the marks, and lists the marks of all members for the status and the
+ * {@link HealthEvents}. The packages {@code health} and {@code diagnosis} define the terms. The monitor of this object guards the fields.
  */
 public final class MarkPublisher {
 
@@ -51,7 +55,7 @@ public final class MarkPublisher {
     private final ConfigurableApplicationContext context;
     private final ApplicationFitness fitness;
     private final OwnMarks marks;
-    private final ThrowingTasks throwingTasks = new ThrowingTasks(InstantSource.system());
+    private final DiagnosisRounds rounds;
     private final IdleSleep idleSleep;
     private final List<Consumer<List<VisibleMark>>> listeners = new ArrayList<>();
     private final Map<String, List<VisibleMark>> findingsByIncarnation = new LinkedHashMap<>();
@@ -60,7 +64,7 @@ public final class MarkPublisher {
     private long nextWriteAt = System.nanoTime();
     private long nextRefreshAt = nextWriteAt;
     private long nextWorkCheckAt = nextWriteAt;
-    private WorkMarks ownWork = WorkMarks.NONE;
+    private WorkReport ownWork = WorkReport.NONE;
     private List<VisibleMark> findings = List.of();
 
     MarkPublisher(
@@ -70,8 +74,11 @@ public final class MarkPublisher {
         this.context = context;
         this.idleSleep = idleSleep;
         marks = new OwnMarks(verdict, masterTasks);
+        TaskCounter counter = new TaskCounter(System.nanoTime());
+        rounds = new DiagnosisRounds(counter, System.nanoTime());
         engine.executor()
-                .reportOutcomesTo((attempt, outcome) -> throwingTasks.recordRun(attempt, outcome, System.nanoTime()));
+                .reportOutcomesTo((attempt, outcome, tookNanos) ->
+                        counter.recordRun(attempt, outcome, tookNanos, System.nanoTime()));
         healthEvents = new HealthEvents(verdict.breakers(), engine.cluster().events());
         fitness = new ApplicationFitness(context, this::tick, idleSleep);
         context.addApplicationListener(fitness);
@@ -93,13 +100,15 @@ public final class MarkPublisher {
     synchronized void tick() {
         ClusterView view = engine.cluster().state().view();
         long now = System.nanoTime();
-        // A standalone node publishes no marks, but its status needs these too.
+        // A standalone node publishes nothing, but its status needs these too.
+        RunningAttempts attempts = engine.executor().attempts();
+        engine.watchdog().check(attempts.overruns(StuckTaskWatchdog.OVERDUE_AFTER), view);
         if (now - nextWorkCheckAt >= 0) {
             nextWorkCheckAt = now + WRITE_PAUSE.toNanos();
-            ownWork = throwingTasks.next(
-                    view.otherMembers().map(node -> node.marks().work()).toList(),
-                    engine.executor().attempts().reportIgnoredStops(LONG_STOP),
-                    now);
+            boolean connected = view.isJoined()
+                    && engine.cluster().coordination().status().state() == Coordination.Connectivity.CONNECTED;
+            rounds.update(view, connected, attempts.started(), now);
+            ownWork = rounds.report(engine.watchdog().state().tasks(), attempts.reportIgnoredStops(LONG_STOP));
         }
         boolean isActive = started && !context.isClosed();
         if (isActive && view.self().state() != NodeState.DRAINING) {
@@ -121,16 +130,17 @@ public final class MarkPublisher {
                         engine.executor().attempts().openMasterAttempts(),
                         fitness.isStarting(),
                         stuck != null ? stuck : fitness.problem(now),
-                        now)
-                .withWork(ownWork);
+                        now);
         engine.executor().drains().setHangingTasks(marks.tasksToHandOver());
-        if (!after.equals(before) || !after.equals(NodeMarks.NONE.withWork(ownWork))) {
+        WorkReport work = ownWork;
+        boolean hasChanged = !after.equals(before) || !work.equals(view.self().work());
+        if (hasChanged || !after.equals(NodeMarks.NONE)) {
             idleSleep.wake(); // Time alone can change a mark, and a write may have to wait.
         }
         boolean startingHasChanged = before.starting() != after.starting();
-        if (!after.equals(before) && (startingHasChanged || now - nextWriteAt >= 0)) {
+        if (hasChanged && (startingHasChanged || now - nextWriteAt >= 0)) {
             nextWriteAt = startingHasChanged ? now : now + WRITE_PAUSE.toNanos();
-            engine.cluster().state().updateSelf(self -> self.withMarks(after));
+            engine.cluster().state().updateSelf(self -> self.withMarks(after).withWork(work));
             engine.cluster().membership().publishSelf();
         }
     }
@@ -143,13 +153,18 @@ public final class MarkPublisher {
         return findings;
     }
 
-    /** Returns the evidence against tasks of this node and of all other members, by node id. */
-    public synchronized Map<String, WorkMarks> work() {
+    /** Returns the work reports of this node and of all other members, by node id. */
+    public synchronized Map<String, WorkReport> work() {
         ClusterView view = engine.cluster().state().view();
-        Map<String, WorkMarks> work = new TreeMap<>();
-        view.otherMembers().forEach(node -> work.put(node.id(), node.marks().work()));
+        Map<String, WorkReport> work = new TreeMap<>();
+        view.otherMembers().forEach(node -> work.put(node.id(), node.work()));
         work.put(view.self().id(), ownWork);
         return work;
+    }
+
+    /** Returns the table of the failing tasks and nodes. */
+    public synchronized Diagnosis diagnosis() {
+        return rounds.table();
     }
 
     /** Passes the findings on this node to the listener, now and after each change. The listener must not block. */

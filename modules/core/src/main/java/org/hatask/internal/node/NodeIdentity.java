@@ -1,5 +1,6 @@
 package org.hatask.internal.node;
 
+import org.hatask.internal.cluster.WorkReport;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -263,7 +264,9 @@ public final class NodeIdentity {
                 NodeComponents.NONE,
                 /* hasTaskStore= */ false,
                 /* schedulingOff= */ false,
-                NodeMarks.NONE);
+                NodeMarks.NONE,
+                WorkReport.NONE,
+                Map.of());
     }
 
     /** Returns {@code ha.node.zone}, or else the zone of the application's load-balanced clients. */

@@ -208,7 +208,6 @@ class StrategiesTest {
                 Stream.of(taskIds).map(id -> new RunningTask("x", id, 0)).toList(),
                 List.of(),
                 List.of(),
-                List.of(),
                 0);
     }
 

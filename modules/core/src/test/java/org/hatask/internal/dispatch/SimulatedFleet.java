@@ -7,7 +7,6 @@ import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -15,8 +14,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +39,6 @@ import org.hatask.internal.health.HealthReport;
 import org.hatask.internal.health.NodeBreakers;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
-import org.hatask.internal.health.SickTask;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.supervision.IdleSleep;
 import org.jspecify.annotations.Nullable;
@@ -51,10 +47,8 @@ import org.jspecify.annotations.Nullable;
  * Runs the calls of one task on a simulated clock. A {@link Caller} has the real {@link Execution}, {@link CallQueue}, {@link Verdict} and
  * {@link NodeHealth}. The dispatcher, the links and the executors need threads, so this class models them. Times are nanoseconds.
  */
-final class SimulatedFleet {
+final class SimulatedFleet extends SimulatedClock {
 
-    static final long MILLI = 1_000_000;
-    static final long SECOND = 1000 * MILLI;
     static final long FOREVER = Duration.ofDays(1).toNanos();
     static final long ELECTION_WAIT = 30 * SECOND;
 
@@ -69,17 +63,12 @@ final class SimulatedFleet {
     private static final FailureSettings FAILURE_SETTINGS =
             new FailureSettings(80, Duration.ofSeconds(60), 10, Duration.ofSeconds(30), Duration.ofMinutes(5), 50);
 
-    private record Event(long time, long number, Runnable action) {}
-
-    private final Queue<Event> events =
-            new PriorityQueue<>(Comparator.comparingLong(Event::time).thenComparingLong(Event::number));
     private final Map<String, Worker> workers = new LinkedHashMap<>();
     private final List<Caller> callers = new ArrayList<>();
     private final Set<SimulatedCall> openCalls = new LinkedHashSet<>();
     private final TaskDefinition task;
     private final long latency;
     private final Random random;
-    private long now;
     private long lastNumber;
 
     /** @param latency the time of a message in one direction */
@@ -89,39 +78,10 @@ final class SimulatedFleet {
         this.random = new Random(seed);
     }
 
-    long now() {
-        return now;
-    }
-
-    void after(long delay, Runnable action) {
-        events.add(new Event(now + Math.max(0, delay), ++lastNumber, action));
-    }
-
-    void every(long interval, Runnable action) {
-        after(interval, () -> {
-            action.run();
-            every(interval, action);
-        });
-    }
-
-    void runFor(long time) {
-        long end = now + time;
-        while (!events.isEmpty() && events.element().time() <= end) {
-            runNextEvent();
-        }
-        now = end;
-    }
-
     void runUntilCallsEnd() {
         while (!openCalls.isEmpty()) {
             runNextEvent();
         }
-    }
-
-    private void runNextEvent() {
-        Event event = events.remove();
-        now = event.time();
-        event.action().run();
     }
 
     /** Returns the unfinished calls, oldest first. */
@@ -282,7 +242,7 @@ final class SimulatedFleet {
             if (state != State.FROZEN) {
                 List<String> overloaded = queue.isEmpty() ? List.of() : List.of(task.name());
                 List<String> full = running.size() < slots ? List.of() : List.of(task.name());
-                report = new HealthReport(node.id(), node.incarnation(), List.of(), overloaded, full);
+                report = new HealthReport(node.id(), node.incarnation(), overloaded, full);
             }
         }
 
@@ -391,7 +351,6 @@ final class SimulatedFleet {
             NodeHealth health = new NodeHealth(
                     FAILURE_SETTINGS,
                     new NodeBreakers(breakers, FAILURE_SETTINGS, () -> now, Clock.systemUTC()),
-                    Duration.ofMinutes(10),
                     () -> view,
                     node -> workers.get(node.id()).isReachable(),
                     () -> workers.values().stream()
@@ -484,9 +443,6 @@ final class SimulatedFleet {
 
         @Override
         public void panicChanged(boolean panic, int sick, int living) {}
-
-        @Override
-        public void sickTaskDetected(SickTask sickTask) {}
     }
 
     /** Performs the actions of one {@link Execution}, as the {@link Dispatcher} does for a future. */

@@ -34,6 +34,7 @@ class BatchFailureDetectionTest {
         assertThat(fixture.status("n2")).as("10:00").isEqualTo(SICK);
         assertThat(fixture.reason("n2")).contains("bean.batch").contains("timeout");
         assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+        assertThat(fixture.health.faultyNodes()).as("one call is no reason for an alert").isEmpty();
 
         fixture.advanceSeconds(61);
         assertThat(fixture.status("n2")).isEqualTo(PROBING);
@@ -93,77 +94,26 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void theSameTaskOverdueOnTwoNodesIsASickTaskAndOnlyTheFirstNodeIsResponsible() {
-        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_000)));
-        fixture.advance(Duration.ZERO);
+    void anEarlierTimeoutOnAHealthyNodeDoesNotExcuseANodeThatKeepsTimingOut() {
+        fixture.call("n3", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
+        fixture.advanceSeconds(11).call("n3", HealthFixture.BRIEF, Duration.ofMillis(10), SUCCEEDED);
 
-        fixture.reports.put("n3", report("n3", overdue("t2", "n3", 600_000)));
-        fixture.advance(Duration.ZERO);
-
-        assertThat(responsibleNodes()).containsExactly("n2");
-        assertThat(fixture.sickTasks).singleElement().satisfies(task -> {
-            assertThat(task.task()).isEqualTo("report");
-            assertThat(task.nodes()).containsExactly("n2", "n3");
-        });
-        assertThat(fixture.health.sickTasks()).isEqualTo(fixture.sickTasks);
-    }
-
-    @Test
-    void aTaskThatMovesOnToASecondNodeAndIsOverdueThereIsSickToo() {
-        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_000)));
-        fixture.advance(Duration.ZERO);
-        fixture.reports.put("n2", report("n2"));
-        fixture.advanceSeconds(10 * 60 + 30);
-
-        fixture.reports.put("n3", report("n3", overdue("t1", "n3", 600_000)));
-        fixture.advance(Duration.ZERO);
-
-        assertThat(responsibleNodes()).containsExactly("n2");
-        assertThat(fixture.sickTasks).hasSize(1);
-    }
-
-    @Test
-    void reportsOfOtherNodesOnlyShowThatTheTaskIsSick() {
-        // Only the caller n3 reports the overdue task; n2 does not.
-        fixture.reports.put("n3", report("n3", overdue("t1", "n2", 600_000)));
-        assertThat(fixture.advance(Duration.ZERO).status("n2")).isEqualTo(UP);
-
-        fixture.reports.put("n1", report("n1", overdue("t2", "n1", 600_000)));
-        fixture.advanceSeconds(2);
-
-        assertThat(fixture.sickTasks).hasSize(1);
-        assertThat(fixture.health.isNodeResponsible("report", "n1")).isFalse();
-    }
-
-    @Test
-    void twoNodesThatFindOutAtTheSameTimeBlameTheOneWhereItBegan() {
-        fixture.reports.put("n3", report("n3", overdue("t2", "n3", 600_100)));
-        fixture.advance(Duration.ZERO);
-        fixture.reports.put("n2", report("n2", overdue("t1", "n2", 600_900)));
-        fixture.advance(Duration.ZERO);
-
-        assertThat(responsibleNodes()).containsExactly("n2");
-    }
-
-    @Test
-    void reportsOfDifferentAgesDoNotMoveTheBlameBackAndForth() {
-        for (int second = 0; second < 5; second++) {
-            fixture.reports.put("n2", report("n2", overdue("t1", "n2", 7_000 + second * 1_000)));
-            fixture.advance(Duration.ofMillis(500));
-            assertThat(responsibleNodes()).containsExactly("n2");
-            fixture.reports.put("n3", report("n3", overdue("t2", "n3", 7_510 + second * 1_000)));
-            fixture.advance(Duration.ofMillis(500));
-            assertThat(responsibleNodes()).containsExactly("n2");
+        for (int i = 0; i < 10; i++) {
+            fixture.call("n2", HealthFixture.BRIEF, Duration.ofMillis(600), TIMED_OUT);
         }
+
+        assertThat(fixture.status("n2")).isEqualTo(SICK);
     }
 
     @Test
     void sickNodesRecoverAndThePanicEndsWithoutAnyCall() {
         assertThat(fixture.makeSick("n2").makeSick("n3").panic).isTrue();
+        assertThat(fixture.health.faultyNodes()).containsExactly("n2", "n3");
         assertThat(fixture.advanceSeconds(31).advanceSeconds(29).status("n2")).isEqualTo(PROBING);
 
         assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
         assertThat(fixture.panic).isFalse();
+        assertThat(fixture.health.faultyNodes()).isEmpty();
     }
 
     @Test
@@ -179,16 +129,6 @@ class BatchFailureDetectionTest {
     }
 
     @Test
-    void aTaskIsSickUntilAMinuteAfterItWasLastOverdue() {
-        List.of("n2", "n3").forEach(id -> fixture.reports.put(id, report(id, overdue("t", id, 7_000))));
-        fixture.advance(Duration.ZERO).reports.clear();
-
-        assertThat(fixture.advanceSeconds(60).health.sickTasks()).hasSize(1);
-        assertThat(fixture.advanceSeconds(1).health.sickTasks()).isEmpty();
-        assertThat(fixture.advanceSeconds(1).sickTasks).as("notifications").hasSize(1);
-    }
-
-    @Test
     void aSilentNodeIsUnreachableUntilItSpeaksAgain() {
         fixture.unreachable.add("n2");
         assertThat(fixture.admittedIds()).as("at once").containsExactly("n1", "n3");
@@ -200,20 +140,7 @@ class BatchFailureDetectionTest {
         fixture.unreachable.remove("n2");
         assertThat(fixture.advanceSeconds(1).status("n2").name()).isEqualTo("UNREACHABLE");
 
-        fixture.reports.put("n2", report("n2"));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of()));
         assertThat(fixture.advanceSeconds(1).status("n2")).isEqualTo(UP);
-    }
-
-    /** Returns the nodes that become unfit if the task {@code report} gets stuck there. */
-    private Stream<String> responsibleNodes() {
-        return Stream.of("n1", "n2", "n3").filter(id -> fixture.health.isNodeResponsible("report", id));
-    }
-
-    private HealthReport report(String id, OverdueTask... overdue) {
-        return new HealthReport(id, fixture.node(id).incarnation(), List.of(overdue), List.of(), List.of());
-    }
-
-    private static OverdueTask overdue(String taskId, String node, long millis) {
-        return new OverdueTask("report", taskId, node, millis);
     }
 }

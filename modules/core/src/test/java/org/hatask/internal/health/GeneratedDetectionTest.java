@@ -112,16 +112,12 @@ class GeneratedDetectionTest {
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aTaskThatHangsOnAllNodesIsFoundAndNoNode(long seed) {
+    void aTaskThatHangsOnAllNodesMakesNoNodeSick(long seed) {
         startHealthyMix(seed);
         Load hanging = mix.get(0);
 
         run(120, (load, node) -> load.equals(hanging) ? HANG_FACTOR : 1);
 
-        assertThat(fixture.health.sickTasks())
-                .as("%s", mix)
-                .extracting(SickTask::task)
-                .containsExactly(hanging.task().name());
         assertThat(fixture.changes).as("%s", mix).isEmpty();
     }
 
@@ -140,7 +136,6 @@ class GeneratedDetectionTest {
         }
 
         assertThat(fixture.changes).isEmpty();
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @ParameterizedTest
@@ -156,7 +151,6 @@ class GeneratedDetectionTest {
         }
 
         assertThat(fixture.changes).isEmpty();
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @ParameterizedTest
@@ -206,12 +200,11 @@ class GeneratedDetectionTest {
         simulation.load(120, rate, random);
 
         assertThat(fixture.changes).startsWith(bad + " UP -> SICK").allMatch(change -> change.startsWith(bad));
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    void aTaskThatHangsInAllSlotsOfAllNodesIsFoundAndNoNode(long seed) {
+    void aTaskThatHangsInAllSlotsOfAllNodesMakesNoNodeSick(long seed) {
         SlotSimulation simulation = withSlots(seed, WITH_SLOTS);
         double rate = rateFor(oneOf(List.of(0.3, 1.1)), simulation, 1000);
         simulation.millis = node -> around(1000);
@@ -220,52 +213,7 @@ class GeneratedDetectionTest {
         simulation.millis = node -> 1000.0 * HANG_FACTOR;
         simulation.load(120, rate, random);
 
-        assertThat(fixture.health.sickTasks()).hasSize(1);
         assertThat(fixture.changes).isEmpty();
-    }
-
-    @ParameterizedTest
-    @MethodSource("seeds")
-    void aTaskThatThrowsOnAllNodesIsFoundAndNeitherBadInputNorABrokenNode(long seed) {
-        startHealthyMix(seed);
-        ThrowingSimulation cluster = new ThrowingSimulation(ids().size());
-        double badInput = oneOf(List.of(0.01, 0.2, 0.5));
-        String brokenNode = oneOf(ids());
-        Load broken = oneOf(mix);
-
-        runThrowing(cluster, 600, (load, node) -> badInput);
-        runThrowing(
-                cluster,
-                300,
-                (load, node) -> node.equals(brokenNode) && load.nodes().size() > 1 ? 1 : badInput);
-        assertThat(cluster.everReported).as("%s", mix).isEmpty();
-
-        runThrowing(cluster, 120, (load, node) -> load.equals(broken) ? 1 : badInput);
-        assertThat(cluster.reported())
-                .as("%s", mix)
-                .containsExactly(broken.task().name());
-
-        runThrowing(cluster, 30, (load, node) -> 0);
-        assertThat(cluster.reported()).as("%s", mix).isEmpty();
-    }
-
-    /** @param chance returns the probability that a call of a load throws on a node */
-    private void runThrowing(ThrowingSimulation cluster, int seconds, ToDoubleBiFunction<Load, String> chance) {
-        for (int second = 0; second < seconds; second++) {
-            for (Load load : mix) {
-                for (String node : load.nodes()) {
-                    for (int left = (int) (load.callsPerSecondAndNode() + random.nextDouble()); left > 0; left--) {
-                        boolean throwsNow = random.nextDouble() < chance.applyAsDouble(load, node);
-                        cluster.run(
-                                ids().indexOf(node),
-                                load.task(),
-                                1,
-                                throwsNow ? ThrowingSimulation.THREW : HealthFixture.SUCCEEDED);
-                    }
-                }
-            }
-            cluster.pass(1);
-        }
     }
 
     private SlotSimulation withSlots(long seed, List<String> methods) {
@@ -290,7 +238,6 @@ class GeneratedDetectionTest {
         run(120, (load, node) -> node.equals(bad) ? factor : 1);
 
         assertThat(fixture.changes).as("%s in %s", bad, mix).allMatch(change -> change.startsWith(bad));
-        assertThat(fixture.sickTasks).as("%s in %s", bad, mix).isEmpty();
         if (canJudge(bad, factor)) {
             assertThat(fixture.changes).as("%s in %s", bad, mix).startsWith(bad + " UP -> SICK");
         }
@@ -330,7 +277,6 @@ class GeneratedDetectionTest {
         run(70, (load, node) -> 1);
 
         assertThat(fixture.changes).as("%s", mix).isEmpty();
-        assertThat(fixture.sickTasks).as("%s", mix).isEmpty();
     }
 
     private void addLoad(String method, List<String> nodes, double chance) {

@@ -69,7 +69,6 @@ final class HealthFixture implements HealthListener {
     final Set<String> unreachable = new HashSet<>();
     final Map<String, HealthReport> reports = new HashMap<>();
     final List<String> changes = new ArrayList<>();
-    final List<SickTask> sickTasks = new ArrayList<>();
     final CircuitBreakerRegistry registry;
     final NodeHealth health;
     List<Node> members;
@@ -97,7 +96,6 @@ final class HealthFixture implements HealthListener {
         health = new NodeHealth(
                 settings,
                 new NodeBreakers(registry, settings, () -> nanos, Clock.fixed(Instant.EPOCH, ZoneOffset.UTC)),
-                Duration.ofMinutes(10),
                 this::view,
                 node -> !unreachable.contains(node.id()),
                 reports::values,
@@ -211,10 +209,5 @@ final class HealthFixture implements HealthListener {
     @Override
     public void panicChanged(boolean panic, int sick, int living) {
         this.panic = panic;
-    }
-
-    @Override
-    public void sickTaskDetected(SickTask task) {
-        sickTasks.add(task);
     }
 }

@@ -87,7 +87,7 @@ class OnlineFailureDetectionTest {
         for (String id : ids) {
             fixture.reports.put(
                     id,
-                    new HealthReport(id, fixture.node(id).incarnation(), List.of(), List.of(QUOTE.name()), List.of()));
+                    new HealthReport(id, fixture.node(id).incarnation(), List.of(QUOTE.name()), List.of()));
         }
     }
 
@@ -141,7 +141,7 @@ class OnlineFailureDetectionTest {
         fixture.advanceSeconds(2);
 
         calls.forEach(AttemptPermit::abandon);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(next.name()), List.of()));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(next.name()), List.of()));
 
         assertThat(fixture.advanceSeconds(1).health.overload(fixture.node("n2")).reason())
                 .contains(next.name());
@@ -155,7 +155,7 @@ class OnlineFailureDetectionTest {
         }
         // The heartbeat with the report arrives after the calls have become slow.
         fixture.advanceSeconds(2);
-        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(), List.of(task.name()), List.of()));
+        fixture.reports.put("n2", new HealthReport("n2", "n2-a", List.of(task.name()), List.of()));
 
         assertThat(fixture.advanceSeconds(20).changes).isEmpty();
         assertThat(fixture.health.overload(fixture.node("n2"))).isNotNull();

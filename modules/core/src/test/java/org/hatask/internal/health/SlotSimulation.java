@@ -84,7 +84,7 @@ final class SlotSimulation {
         long taken =
                 running.stream().filter(each -> each.call().node().equals(node)).count();
         List<String> full = taken < slots ? List.of() : List.of(task.name());
-        fixture.reports.put(node.id(), new HealthReport(node.id(), node.incarnation(), List.of(), List.of(), full));
+        fixture.reports.put(node.id(), new HealthReport(node.id(), node.incarnation(), List.of(), full));
     }
 
     private void startCalls() {

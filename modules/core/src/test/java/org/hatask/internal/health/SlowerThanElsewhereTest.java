@@ -8,14 +8,17 @@ import static org.hatask.internal.health.HealthFixture.SUCCEEDED;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Random;
 import java.util.function.ToIntFunction;
+import java.util.stream.IntStream;
 import org.hatask.HaTask;
 import org.hatask.Limit;
 import org.hatask.Role;
 import org.hatask.TaskKey;
+import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
@@ -94,7 +97,6 @@ class SlowerThanElsewhereTest {
         passSeconds(180);
 
         assertThat(fixture.changes).isEmpty();
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @ParameterizedTest
@@ -246,16 +248,12 @@ class SlowerThanElsewhereTest {
     }
 
     @Test
-    void aTaskThatHangsOnAllNodesIsSickUntilItRecovers() {
+    void aTaskThatHangsOnAllNodesAndRecoversMakesNoNodeSick() {
         load(60, node -> 100);
 
         load(70, node -> HANG_MILLIS);
-        assertThat(fixture.health.sickTasks())
-                .singleElement()
-                .satisfies(sick -> assertThat(sick.nodes()).containsExactlyInAnyOrder("n1", "n2"));
 
         load(65, node -> 100);
-        assertThat(fixture.health.sickTasks()).isEmpty();
         assertThat(fixture.changes).isEmpty();
     }
 
@@ -281,49 +279,22 @@ class SlowerThanElsewhereTest {
             call.permit().complete(HealthFixture.TIMED_OUT, fixture.nanos);
         }
 
-        assertThat(fixture.sickTasks).hasSize(1);
         assertThat(fixture.changes).isEmpty();
     }
 
     @Test
-    void aTaskWhoseSlotsAllHangIsSickAlthoughItsCallsWaitedForAThreadAtFirst() {
+    void aHangOnAllNodesMakesNoNodeSickAlthoughItsCallsWaitedForAThreadAtFirst() {
         load(60, node -> 100);
         for (String node : List.of("n1", "n2")) {
-            fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(), List.of(task.name()), List.of()));
+            fixture.reports.put(node, new HealthReport(node, node + "-a", List.of(task.name()), List.of()));
         }
         load(30, node -> HANG_MILLIS);
         // From now on, the nodes report no overload, because their runs are slow.
         fixture.reports.clear();
-        assertThat(fixture.sickTasks).isEmpty();
 
         passSeconds(65);
 
-        assertThat(fixture.sickTasks).hasSize(1);
         assertThat(fixture.changes).isEmpty();
-    }
-
-    @ParameterizedTest
-    @CsvSource({"100, 2, 200000", "100, 20, 55000", "40000, 20, 110000"})
-    void aFewVeryLongCallsOrManyLongOnesMakeNoTaskSick(int usualMillis, int seconds, int longMillis) {
-        load(10, node -> usualMillis);
-        passSeconds(60);
-
-        load(seconds, node -> longMillis);
-        passSeconds(210);
-
-        assertThat(fixture.sickTasks).isEmpty();
-    }
-
-    @Test
-    void theLongPartsOfAFanOutMakeNoTaskSick() {
-        for (String node : List.of("n1", "n2")) {
-            start(50, node, 100);
-            start(4, node, 200_000);
-        }
-
-        passSeconds(210);
-
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     @Test
@@ -337,16 +308,6 @@ class SlowerThanElsewhereTest {
         running.forEach(call -> call.permit().complete(HealthFixture.TIMED_OUT, fixture.nanos));
 
         assertThat(fixture.changes).isEmpty();
-    }
-
-    @Test
-    void aTaskThatKeepsSucceedingIsNotSick() {
-        for (int round = 0; round < 20; round++) {
-            load(9, node -> 100);
-            load(1, node -> HANG_MILLIS);
-        }
-
-        assertThat(fixture.sickTasks).isEmpty();
     }
 
     /** The bad calls alone need 48s to fill four fifths of the window. */
@@ -371,5 +332,23 @@ class SlowerThanElsewhereTest {
         passSeconds(2);
 
         assertThat(fixture.admittedIds()).containsExactly("n1");
+    }
+
+    @Test
+    void aNodeThatKeepsFailingATaskIsNoComparisonForTheOthers() {
+        fixture = new HealthFixture(3);
+        IntStream.range(0, 60).forEach(i -> fixture.call("n" + (1 + i % 3), task, Duration.ofMillis(50), SUCCEEDED));
+        NodeMarks failing = new NodeMarks(false, null, Map.of(task.name(), "fails"), null, false, Map.of(), List.of());
+        fixture.members.set(2, fixture.node("n3").withMarks(failing));
+
+        for (int round = 0; round < 15 && fixture.changes.isEmpty(); round++) {
+            List<AttemptPermit> calls = IntStream.range(0, 20)
+                    .mapToObj(i -> fixture.startAttempt("n" + (1 + i % 2), task))
+                    .toList();
+            fixture.advance(Duration.ofMillis(1050));
+            calls.forEach(call -> call.complete(SUCCEEDED, fixture.nanos));
+        }
+
+        assertThat(fixture.changes).isEmpty();
     }
 }

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import java.util.List;
+import org.hatask.internal.cluster.WorkReport;
+import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.cluster.ClusterState;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -71,8 +75,8 @@ class StuckTaskWatchdogTest {
     private final StaticListableBeanFactory beans = new StaticListableBeanFactory();
 
     private final TaskExecutor executor;
-    private final StuckTaskWatchdog watchdog;
-    private boolean blamed = true;
+    private final StuckTaskWatchdog watchdog = new StuckTaskWatchdog();
+    private final ClusterState cluster = new ClusterState(aNode("n1", "i1").build(), Runnable::run);
 
     StuckTaskWatchdogTest() {
         beans.addBean("bean", desk);
@@ -88,7 +92,6 @@ class StuckTaskWatchdogTest {
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
                 new IdleSleep());
-        watchdog = new StuckTaskWatchdog(executor, () -> "n1", (task, node) -> blamed);
     }
 
     @AfterEach
@@ -120,7 +123,7 @@ class StuckTaskWatchdogTest {
 
     private void passSeconds(long seconds) {
         nanos.addAndGet(Duration.ofSeconds(seconds).toNanos());
-        watchdog.tick();
+        watchdog.check(executor.attempts().overruns(StuckTaskWatchdog.OVERDUE_AFTER), cluster.view());
     }
 
     @Test
@@ -162,9 +165,7 @@ class StuckTaskWatchdogTest {
         assertThat(watchdog.state()).as("10:04").isEqualTo(StuckTaskWatchdog.WatchdogStatus.HEALTHY);
 
         passSeconds(1);
-        assertThat(watchdog.state().overdue())
-                .as("10:05")
-                .containsExactly(new OverdueTask("bean.stubborn", "stubborn-1", "n1", 605_000));
+        assertThat(watchdog.state().tasks()).as("10:05").containsExactly("bean.stubborn");
         assertThat(watchdog.state().unfit()).isNull();
         await().until(() -> desk.interrupts.get() == 1);
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
@@ -242,14 +243,16 @@ class StuckTaskWatchdogTest {
     }
 
     @Test
-    void aNodeIsNotUnfitForATaskThatIsToBlameItself() {
-        blamed = false;
+    void aNodeIsNotUnfitForATaskThatHasBeenOverdueOnAnotherMemberToo() {
+        WorkReport overdue = new WorkReport(null, null, List.of("bean.stubborn"), List.of());
+        cluster.setMembers(List.of(aNode("n2", "i2").build().withWork(overdue)), OperatorCommands.NONE);
         begin("stubborn");
-        passSeconds(600);
+        passSeconds(605);
+        cluster.setMembers(List.of(), OperatorCommands.NONE);
         passSeconds(10);
 
         assertThat(watchdog.state().unfit()).isNull();
-        assertThat(watchdog.state().overdue()).hasSize(1);
+        assertThat(watchdog.state().overdue()).isOne();
         assertThat(submit("quick")).succeedsWithin(PATIENCE).isInstanceOf(Outcome.Succeeded.class);
     }
 }

@@ -73,7 +73,7 @@ class FloodTest {
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
                 new TestTasks().receiver,
-                () -> NodeReport.capture(0, List.of(), List.of()),
+                () -> NodeReport.capture(0, List.of()),
                 TestNode.settings(Duration.ofSeconds(5), 32),
                 new TcpConnector(TestNode.LONG_TIMEOUTS, TestNode.TLS));
         transports.add(transport);

@@ -44,7 +44,7 @@ class MemoryNetworkTest {
                 network.keys(),
                 new TestTasks.Codec(),
                 executed.receiver,
-                () -> NodeReport.capture(0, List.of(), List.of()),
+                () -> NodeReport.capture(0, List.of()),
                 TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
                 joined);
         joined.serve(transport.acceptor());

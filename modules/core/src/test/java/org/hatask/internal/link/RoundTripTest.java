@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class RoundTripTest {
 
     private static final NodeReport REPORT =
-            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), List.of(), 0);
+            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), 0);
 
     private final List<Duration> measured = new CopyOnWriteArrayList<>();
 

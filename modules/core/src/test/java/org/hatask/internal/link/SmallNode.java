@@ -84,7 +84,7 @@ final class SmallNode {
                 ClusterKeys.of(TestNode.KEY),
                 Tasks.CODEC,
                 new TaskReceiver(() -> registry, Tasks.CODEC, executor),
-                () -> NodeReport.capture(executor.inFlight(), List.of(), List.of()),
+                () -> NodeReport.capture(executor.inFlight(), List.of()),
                 settings,
                 connector);
         int port = connector.listen(InetAddress.getLoopbackAddress(), 0, 0, transport.acceptor());

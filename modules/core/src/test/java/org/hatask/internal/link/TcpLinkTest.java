@@ -66,7 +66,7 @@ class TcpLinkTest {
                 ClusterKeys.of(TestNode.KEY),
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.capture(0, List.of(), List.of()),
+                () -> NodeReport.capture(0, List.of()),
                 settings,
                 new TcpConnector(settings, TestNode.TLS));
         opened.add(transport);

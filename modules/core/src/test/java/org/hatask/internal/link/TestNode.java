@@ -50,7 +50,7 @@ public final class TestNode implements AutoCloseable {
                 keys,
                 new TestTasks.Codec(),
                 tasks.receiver,
-                () -> NodeReport.capture(tasks.executed.size(), List.of(), List.of()),
+                () -> NodeReport.capture(tasks.executed.size(), List.of()),
                 settings,
                 connector);
         try {

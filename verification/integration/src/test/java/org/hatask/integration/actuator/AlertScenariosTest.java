@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.actuator.AlertsTest.FAILED;
 import static org.hatask.integration.actuator.AlertsTest.RESOLVED;
 
+import org.hatask.internal.node.ClusterParts;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.HaCluster;
@@ -68,25 +69,35 @@ class AlertScenariosTest {
             assertThat(databaseChat.sendersOf("CRITICAL: There is no master")).isNotEmpty();
             database.restart();
 
-            // The first member dies. The next one repeats the alert, and stops while its request hangs.
+            // The first member dies. The next one reports that, and stops while its request hangs.
             chat.hangsOnce.set(true);
             cluster.kill("n1");
             await().atMost(Duration.ofMinutes(2)).untilFalse(chat.hangsOnce);
             cluster.stop("n2");
             assertThat(log).containsOnlyOnce("no response within 10s");
-            awaitSenders(chat, FAILED, "n1", "n3");
 
-            // A rolling deployment repeats the alert once, and reports no end.
-            NODES.forEach(id -> cluster.restart(id, chat.property()));
-            awaitSenders(chat, FAILED, "n1", "n3", "n1");
+            // A rolling deployment neither repeats the alert nor reports its end.
+            for (String id : NODES) {
+                awaitOpenAlert(cluster);
+                cluster.restart(id, chat.property());
+            }
             assertThat(chat.sendersOf(RESOLVED)).isEmpty();
 
             AlertsTest.dismissFailure(cluster.node("n2"));
             awaitSenders(chat, RESOLVED, "n1");
-            assertThat(chat.sendersOf(FAILED)).hasSize(3);
+            assertThat(chat.sendersOf(FAILED)).containsExactly("n1");
             assertThat(chat.sendersOf("CRITICAL")).isEmpty();
             awaitSenders(databaseChat, "RESOLVED: Coordination in the database is interrupted", "d1", "d2");
         }
+    }
+
+    /** Gives the nodes the time that a real deployment takes: each has seen the failure, and one has taken its alert over. */
+    private static void awaitOpenAlert(HaTestCluster cluster) {
+        await().atMost(Duration.ofMinutes(2))
+                .during(Duration.ofSeconds(11))
+                .until(() -> cluster.master().bean(ClusterParts.class).state().view().members().stream()
+                        .flatMap(member -> member.alerts().keySet().stream())
+                        .anyMatch(id -> id.startsWith("tasks-failed")));
     }
 
     private static void awaitSenders(Chat chat, String text, String... nodes) {

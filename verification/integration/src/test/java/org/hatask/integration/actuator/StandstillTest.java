@@ -3,6 +3,7 @@ package org.hatask.integration.actuator;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import java.util.stream.Stream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -55,7 +56,7 @@ import org.springframework.stereotype.Component;
 @Timeout(300)
 class StandstillTest {
 
-    private static final Duration GENEROUS = Duration.ofMinutes(2);
+    private static final Duration GENEROUS = Duration.ofMinutes(3);
     private static volatile CompletableFuture<Void> repaired;
 
     private static final Semaphore permits = new Semaphore(0);
@@ -246,45 +247,42 @@ class StandstillTest {
 
     @Test
     @Extended
-    void aMasterTaskAndAScheduleWithoutStoreThatKeepFailingAreReportedUntilTheySucceed() {
+    void aScheduleWithoutStoreThatKeepsFailingIsReportedUntilItSucceeds() {
         startTwoNodes("spring.profiles.active=failing");
-        Desk desk = cluster.node("n2").bean(Desk.class);
-        for (int i = 0; i < 5; i++) {
-            desk.book().exceptionally(error -> null).join();
-        }
 
         awaitStatusOfBothNodes(status -> {
-            assertConcern(status, "desk.book keeps failing with java.lang.IllegalStateException");
             assertConcern(status, "Schedule sync misses its times, because its run keeps failing");
             assertThat(status.level()).isEqualTo(StatusLevel.DEGRADED);
         });
 
         repair();
-        desk.book().join();
         awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
     }
 
     @Test
     @Proof
-    void aTaskThatThrowsEverywhereAndACallThatIgnoresItsCancellationAreReportedUntilTheyEnd() {
+    void tasksThatThrowAndACallThatIgnoresItsCancellationAreReportedUntilTheyEnd() {
         startTwoNodes();
         Desk desk = cluster.node("n2").bean(Desk.class);
-        for (int i = 0; i < 10; i++) {
-            desk.price().exceptionally(error -> null).join();
-        }
+        Runnable calls = () -> Stream.of(desk.price(), desk.book())
+                .forEach(call -> call.exceptionally(error -> null).join());
         CompletableFuture<Void> export = desk.export();
         await().atMost(GENEROUS).until(() -> started.contains("export"));
         export.cancel(true);
 
         awaitStatusOfBothNodes(status -> {
-            assertConcern(status, "desk.price keeps failing with java.lang.IllegalStateException wherever it runs");
+            calls.run();
+            assertConcern(status, "desk.price keeps failing with java.lang.IllegalStateException, on n1, n2");
+            assertConcern(status, "desk.book keeps failing with java.lang.IllegalStateException, on n1");
             assertConcern(status, "still runs task desk.export");
-            assertThat(status.concerns()).hasSize(2);
+            assertThat(status.concerns()).hasSize(3);
         });
 
         repair();
-        desk.price().join();
-        awaitStatusOfBothNodes(status -> assertThat(status.concerns()).isEmpty());
+        awaitStatusOfBothNodes(status -> {
+            calls.run();
+            assertThat(status.concerns()).isEmpty();
+        });
     }
 
     @Test

@@ -19,7 +19,7 @@ import org.hatask.Role;
 import org.hatask.TaskContext;
 import org.hatask.TaskKey;
 import org.hatask.integration.EngineAlone;
-import org.hatask.internal.actuator.status.FailingMasterTask;
+import org.hatask.internal.actuator.status.BlockingMasterTask;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeMarks;
@@ -134,7 +134,7 @@ class GroupsTest {
         HaTestNode node = cluster.node("n1");
         node.bean(Ledger.class).write();
         ClusterView view = node.bean(ClusterParts.class).state().view();
-        var problems = Map.of("write", new NodeMarks.MasterTaskProblem("keeps failing", false));
+        var problems = Map.of("write", "hangs");
         NodeMarks failing = new NodeMarks(false, null, Map.of(), null, false, problems, List.of());
         ClusterView allHaveFailed = new ClusterView(
                 view.self(),
@@ -147,9 +147,9 @@ class GroupsTest {
                 view.assignment(),
                 view.changed());
 
-        assertThat(FailingMasterTask.findAll(
+        assertThat(BlockingMasterTask.findAll(
                         allHaveFailed, node.bean(Engine.class).tasks()))
-                .map(FailingMasterTask::node)
+                .map(BlockingMasterTask::node)
                 .containsExactly(view.assignment()
                         .state(view.partition("exports", null))
                         .master()

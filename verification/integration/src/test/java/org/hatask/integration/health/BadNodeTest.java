@@ -238,6 +238,13 @@ class BadNodeTest {
                         .anySatisfy(text -> assertThat(text).contains(parts)));
     }
 
+    private void awaitMark(String... parts) {
+        await().atMost(TestNodes.TIMEOUT)
+                .untilAsserted(() -> assertThat(report().failureDetection().findings())
+                        .map(mark -> mark.node() + " is " + mark.kind() + ": " + mark.reason())
+                        .anySatisfy(text -> assertThat(text).contains(parts)));
+    }
+
     private static List<String> results(int count, Callable<CompletableFuture<String>> call) throws Exception {
         List<CompletableFuture<String>> calls = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -255,7 +262,7 @@ class BadNodeTest {
         assertThat(results(200, desk::retried)).containsOnly("n1");
         assertThat(results(50, jobs::retried)).containsOnly("n1");
         assertThat(results(200, jobs::once)).filteredOn("failed"::equals).hasSizeBetween(10, 20);
-        awaitConcern("n2 is FAILING", "jobs.once", "IllegalStateException");
+        awaitMark("n2 is FAILING", "jobs.once", "IllegalStateException");
         assertThat(report().members())
                 .map(node -> node.health().status())
                 .containsExactly(HealthStatus.UP, HealthStatus.FAILING);
@@ -452,7 +459,7 @@ class BadNodeTest {
                 .ignoreExceptionsInstanceOf(HaException.class)
                 .until(cluster.node("n2").bean(Desk.class)::lead, "n2"::equals);
 
-        awaitConcern("n1 is FAILING", "desk.lead", "timeout of 1s");
+        awaitMark("n1 is FAILING", "desk.lead", "timeout of 1s");
     }
 
     @Test

@@ -1,5 +1,9 @@
 package org.hatask.internal.actuator.alert;
 
+import org.jspecify.annotations.Nullable;
+import java.util.TreeMap;
+import java.util.Set;
+import java.util.Arrays;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -12,12 +16,11 @@ import org.hatask.internal.actuator.status.Finding;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.WorkMarks;
 
 /**
  * Decides which alerts this node sends, by comparing the status with the alerts that the chat has accepted. An alert that was not accepted
- * is thus due again. A node that becomes the first member repeats the open concerns, because their alerts may not have arrived.
+ * is thus due again. The node whose alert was accepted <em>owns</em> that alert: it lists the alert in its member record, so that no other
+ * node repeats the alert, and later sends the end. When the owner stops, another node takes its alerts over.
  *
  * <p>The thread of {@link AlertSender} owns the state. Times are values of {@link System#nanoTime}.
  */
@@ -28,8 +31,18 @@ final class AlertQueue {
 
     private static final long MESSAGE_INTERVAL = Duration.ofSeconds(15).toNanos();
 
-    /** How long a new first member waits before it repeats a concern. A deployment usually stops that node sooner. */
-    private static final long REPEAT_DELAY = Duration.ofMinutes(5).toNanos();
+    /** How long a node waits for the alert of an older member, which may have to wait for its next message. */
+    private static final long OLDER_MEMBER_WAIT = Duration.ofSeconds(25).toNanos();
+
+    /** How long a concern of a task waits for the diagnosis, while the task has points. */
+    private static final long DIAGNOSIS_WAIT = Duration.ofMinutes(3).toNanos();
+
+    /** These concerns of a task are no symptoms of its failing, because an operator must act on them after the fault too. */
+    private static final Set<Runbook> NO_SYMPTOMS =
+            Set.of(Runbook.TASK_FAILING, Runbook.TASKS_FAILED, Runbook.KEY_HALTED, Runbook.FAILED_AFTER_COMMIT);
+
+    /** Keeps the member record small. A successor repeats the further alerts. */
+    private static final int MAX_LISTED = 100;
 
     /** The status keeps evidence for an hour, so a concern that has lasted this long may have expired. */
     private static final long EARLIEST_EXPIRY = Duration.ofMinutes(59).toNanos();
@@ -43,8 +56,8 @@ final class AlertQueue {
     private static final Comparator<Alert> MOST_URGENT = Comparator.comparing(Alert::ended)
             .thenComparing(alert -> alert.finding().severity(), Comparator.reverseOrder());
 
-    private static final Comparator<Node> OLDEST =
-            Comparator.comparing(Node::startedAt).thenComparing(Node::id);
+    private static final Comparator<Node> BEST_OWNER =
+            Comparator.comparing(Node::stops).thenComparing(Node.OLDEST_FIRST);
 
     private enum State {
         /** The concern has not lasted long enough. */
@@ -57,6 +70,7 @@ final class AlertQueue {
 
     private static final class Concern {
 
+        final String id;
         final long firstSeenAt;
         Finding finding;
         State state = State.NEW;
@@ -64,25 +78,41 @@ final class AlertQueue {
         /** When the state began. A higher severity opens a concern anew. */
         long since;
 
-        /** Until when this node relies on the alert of another node. */
-        long repeatAt;
-
-        /** The highest severity that the chat has accepted from this node; {@code INFO} before the first alert. */
+        /** The highest severity that the chat has accepted from any node; {@code INFO} before the first alert. */
         Severity sent = Severity.INFO;
 
-        Concern(Finding finding, long now) {
+        /** Whether this node has posted the start. The chat may show a message that it has not confirmed. */
+        boolean wasPosted;
+
+        /** The other member that owns the alert, or has owned it last; null if this node or no node does. */
+        @Nullable
+        Node owner;
+
+        Concern(String id, Finding finding, long now) {
+            this.id = id;
             this.finding = finding;
             this.firstSeenAt = now;
             this.since = now;
         }
 
+        boolean isOwnedHere() {
+            return owner == null && sent != Severity.INFO;
+        }
+
         void onPresent(Finding current, long now) {
             boolean isWorse = current.severity().compareTo(finding.severity()) > 0;
             finding = current;
-            if (now - firstSeenAt >= PATIENCE && (state != State.OPEN || isWorse)) {
+            if ((now - firstSeenAt >= PATIENCE || state != State.NEW) && (state != State.OPEN || isWorse)) {
                 state = State.OPEN;
                 since = now;
-                repeatAt = now;
+            }
+        }
+
+        /** Keeps the end of an open concern back, because the fault may return. */
+        void onSubsided(long now) {
+            if (state != State.NEW) {
+                state = State.ABSENT;
+                since = now;
             }
         }
 
@@ -103,18 +133,13 @@ final class AlertQueue {
                     .findAny();
             return switch (finding.runbook()) {
                 case STORE_WENT_BACK, FAILED_AFTER_COMMIT -> false;
-                case LONG_RUN -> finding.cause() != Finding.Cause.OVERDUE;
                 case NODE_GONE -> member.isPresent() || !mayHaveExpired;
-                case NODE_UNREACHABLE, NODE_SICK -> member.isPresent() || finding.node() == null;
-                case MASTER_TASK_FAILING ->
-                    !mayHaveExpired && member.filter(this::hasWithdrawnProblem).isPresent();
-                case TASK_FAILING ->
-                    !mayHaveExpired
-                            && WorkMarks.throwingEverywhere(members.stream()
-                                            .map(node -> node.marks().work())
-                                            .toList())
-                                    .stream()
-                                    .noneMatch(entry -> entry.task().equals(finding.task()));
+                case NODE_UNREACHABLE -> member.isPresent();
+                case NODE_SICK ->
+                    finding.node() == null
+                            || (member.isPresent() && !status.has(other -> other.id().equals(id)));
+                // A hand-over ends the concern of a blocked master, although the task may hang on the next one too.
+                case TASK_FAILING -> !status.diagnosis().suspects(Objects.requireNonNull(finding.task()));
                 case TASKS_NOT_SCHEDULED -> !members.stream().allMatch(Node::schedulingOff);
                 case TASKS_FAILED ->
                     !status.has(other ->
@@ -122,16 +147,13 @@ final class AlertQueue {
                 default -> true;
             };
         }
-
-        /** Tells a success of the task from a restart of the master, and from a hand-over. */
-        private boolean hasWithdrawnProblem(Node master) {
-            return !master.startedAt().isAfter(Objects.requireNonNull(finding.since()))
-                    && !master.marks().masterTasks().containsKey(Objects.requireNonNull(finding.task()));
-        }
     }
 
     private final Map<String, Concern> concernsById = new LinkedHashMap<>();
     private long nextMessageAt;
+
+    /** The concerns of the message that is due. */
+    private List<Concern> due = List.of();
 
     AlertQueue(long now) {
         nextMessageAt = now;
@@ -139,22 +161,23 @@ final class AlertQueue {
 
     /** Records the status, and returns the alerts of the next message, most urgent first. Returns none if no message is due. */
     List<Alert> update(Status status, Node self, List<Node> members, long now) {
-        updateConcerns(status, members, now);
-        boolean sendsAll = isFirstMember(self, members) || isOpen(Runbook.COORDINATION_LOST);
-        postponeRepeats(sendsAll, now);
-        // Forgets the ends that another node sends. A node that has sent a start keeps its end,
-        // because a new first member may never have seen the concern.
-        concernsById
-                .values()
-                .removeIf(concern ->
-                        concern.state == State.ENDED && concern.sent == Severity.INFO && !isSender(concern, sendsAll));
+        List<Node> others =
+                members.stream().filter(node -> !node.isSameProcessAs(self)).toList();
+        updateConcerns(status, members, others, now);
+        boolean sendsAll = isFirstMember(self, others) || isOpen(Runbook.COORDINATION_LOST);
+        concernsById.values().removeIf(concern -> !updateOwner(concern, self, others, isSender(concern, sendsAll)));
         dropExcessEnds();
-        if (now - nextMessageAt < 0) {
-            return List.of();
-        }
-        return concernsById.values().stream()
-                .filter(concern ->
-                        concern.state == State.ENDED || (hasNews(concern, now) && isSender(concern, sendsAll)))
+        boolean hasOlderMember = others.stream().anyMatch(node -> BEST_OWNER.compare(node, self) < 0);
+        due = concernsById.values().stream()
+                .filter(concern -> now - nextMessageAt >= 0)
+                .filter(concern -> concern.state == State.ENDED
+                        ? concern.owner == null
+                        : hasNews(concern)
+                                && isSender(concern, sendsAll)
+                                && !(hasOlderMember && waitsForOlderMember(concern, self, now))
+                                && !isHeldBack(concern, status, now))
+                .toList();
+        return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
                 .sorted(MOST_URGENT)
                 .toList();
@@ -164,39 +187,121 @@ final class AlertQueue {
      * Records the result of the message with the alerts of the last {@link #update}. An alert that the message has only counted is not due
      * again, so that hundreds of concerns do not flood the chat.
      */
-    void onPosted(List<Alert> alerts, boolean accepted, long now) {
+    void onPosted(boolean accepted, long now) {
         nextMessageAt = now + MESSAGE_INTERVAL;
-        if (!accepted) {
-            return;
-        }
-        for (Alert alert : alerts) {
-            String id = alert.finding().id();
-            if (alert.ended()) {
-                concernsById.remove(id);
-            } else {
-                Objects.requireNonNull(concernsById.get(id)).sent =
-                        alert.finding().severity();
+        for (Concern concern : due) {
+            concern.wasPosted = true;
+            if (accepted && concern.state == State.ENDED) {
+                concernsById.remove(concern.id);
+            } else if (accepted) {
+                concern.sent = concern.finding.severity();
+                concern.owner = null;
             }
         }
     }
 
-    private void updateConcerns(Status status, List<Node> members, long now) {
+    /** Returns the value of {@link Node#alerts} for this node. */
+    Map<String, String> openAlerts() {
+        Map<String, String> open = new TreeMap<>();
+        concernsById.values().stream()
+                .filter(concern -> concern.isOwnedHere() && !concern.finding.runbook().isOwn())
+                .limit(MAX_LISTED)
+                .forEach(concern -> open.put(concern.id, concern.sent.name()));
+        return open;
+    }
+
+    private void updateConcerns(Status status, List<Node> members, List<Node> others, long now) {
+        Map<String, Finding> subsided = new LinkedHashMap<>();
+        status.subsidedFindings().forEach(finding -> subsided.put(finding.id(), finding));
         Map<String, Finding> present = new LinkedHashMap<>();
         status.findings().stream()
                 .filter(finding -> finding.severity() != Severity.INFO)
-                .forEach(finding -> present.putIfAbsent(finding.id(), finding));
-        present.forEach((id, finding) -> concernsById
-                .computeIfAbsent(id, any -> new Concern(finding, now))
-                .onPresent(finding, now));
+                .forEach(finding -> present.putIfAbsent(alertId(finding, status), finding));
+        for (Map<String, Finding> findings : List.of(present, subsided)) {
+            findings.forEach((id, finding) -> {
+                Concern concern = concernsById.computeIfAbsent(id, any -> new Concern(id, finding, now));
+                if (concern.state == State.NEW && others.stream().anyMatch(node -> node.alerts().containsKey(id))) {
+                    concern.state = State.OPEN;
+                }
+            });
+        }
         concernsById.forEach((id, concern) -> {
-            if (!present.containsKey(id)) {
+            Finding finding = present.get(id);
+            if (finding != null) {
+                concern.onPresent(finding, now);
+            } else if (subsided.containsKey(id)) {
+                concern.onSubsided(now);
+            } else {
                 concern.onAbsent(status, members, now);
             }
         });
         concernsById
                 .values()
-                .removeIf(concern -> (concern.state == State.NEW && !present.containsKey(concern.finding.id()))
+                .removeIf(concern -> (concern.state == State.NEW && !present.containsKey(concern.id))
                         || (concern.state == State.ABSENT && now - concern.since >= RETENTION));
+    }
+
+    /**
+     * A critical symptom of a task that has points raises the severity of the task's incident, and opens no second one. A finding keeps
+     * the alert that it has, because the chat would otherwise get an end.
+     */
+    private String alertId(Finding finding, Status status) {
+        String task = taskWithSymptom(finding);
+        Concern own = concernsById.get(finding.id());
+        if (task == null || (own != null && own.sent != Severity.INFO)) {
+            return finding.id();
+        }
+        String incidentId = Finding.idOfFailingTask(task);
+        Concern incident = concernsById.get(incidentId);
+        boolean hasJoined = incident != null && incident.finding.id().equals(finding.id());
+        return hasJoined || (finding.severity() == Severity.CRITICAL && status.diagnosis().suspects(task))
+                ? incidentId
+                : finding.id();
+    }
+
+    /** Returns whether the concern is a symptom of a task whose failing is an incident already, or may soon be one. */
+    private boolean isHeldBack(Concern concern, Status status, long now) {
+        String task = taskWithSymptom(concern.finding);
+        if (task == null || concern.finding.severity() == Severity.CRITICAL) {
+            return false;
+        }
+        Concern incident = concernsById.get(Finding.idOfFailingTask(task));
+        return (status.diagnosis().suspects(task) && now - concern.firstSeenAt < DIAGNOSIS_WAIT)
+                || (incident != null && (incident.state == State.NEW || incident.state == State.OPEN));
+    }
+
+    private static @Nullable String taskWithSymptom(Finding finding) {
+        return NO_SYMPTOMS.contains(finding.runbook()) ? null : finding.task();
+    }
+
+    /** Reads which member owns the alert, takes over the alert of a member that has gone, and returns whether to keep the concern. */
+    private static boolean updateOwner(Concern concern, Node self, List<Node> others, boolean isSender) {
+        Node former = concern.owner;
+        Node listing = others.stream()
+                .filter(node -> node.alerts().containsKey(concern.id))
+                .min(BEST_OWNER)
+                .orElse(null);
+        if (listing != null) {
+            // If two nodes have sent the start, only one sends the end.
+            concern.owner = concern.isOwnedHere() && BEST_OWNER.compare(self, listing) < 0 ? null : listing;
+            Arrays.stream(Severity.values())
+                    .filter(severity -> others.stream().anyMatch(node -> severity.name().equals(node.alerts().get(concern.id))))
+                    .filter(severity -> severity.compareTo(concern.sent) > 0)
+                    .forEach(severity -> concern.sent = severity);
+        } else if (former != null && others.stream().anyMatch(former::isSameProcessAs)) {
+            // The owner has sent the end.
+            concern.owner = null;
+            concern.sent = Severity.INFO;
+            concern.wasPosted = false;
+        }
+        Node owner = concern.owner;
+        if (owner != null && (listing == null || owner.stops())) {
+            if (!isSender || self.stops()) {
+                return concern.state != State.ENDED;
+            }
+            concern.owner = null;
+        }
+        return concern.state != State.ENDED || concern.sent != Severity.INFO || concern.wasPosted;
     }
 
     /** Returns whether this node starts, stops or cannot read a store. */
@@ -206,30 +311,23 @@ final class AlertQueue {
                         || finding.runbook() == Runbook.DURABLE_STORE_SILENT);
     }
 
-    /** Postpones the alerts that another node has had the time to send, unless that node may have failed. */
-    private void postponeRepeats(boolean sendsAll, long now) {
-        boolean senderMayHaveFailed = isOpen(Runbook.NODE_GONE) || isOpen(Runbook.COORDINATION_LOST);
-        for (Concern concern : concernsById.values()) {
-            if (senderMayHaveFailed) {
-                concern.repeatAt = now;
-            } else if (!isSender(concern, sendsAll) && now - concern.since > MESSAGE_INTERVAL) {
-                concern.repeatAt = now + REPEAT_DELAY;
-            }
-        }
-    }
-
     private void dropExcessEnds() {
         concernsById.values().stream()
                 .filter(concern -> concern.state == State.ENDED)
                 .skip(MAX_ENDS)
                 .toList()
-                .forEach(concern -> concernsById.remove(concern.finding.id()));
+                .forEach(concern -> concernsById.remove(concern.id));
     }
 
-    private static boolean hasNews(Concern concern, long now) {
-        return concern.state == State.OPEN
-                && now - concern.repeatAt >= 0
-                && concern.finding.severity().compareTo(concern.sent) > 0;
+    private static boolean hasNews(Concern concern) {
+        return concern.state == State.OPEN && concern.finding.severity().compareTo(concern.sent) > 0;
+    }
+
+    private static boolean waitsForOlderMember(Concern concern, Node self, long now) {
+        boolean othersMaySeeIt = concern.finding.isSameOnAllNodes()
+                || concern.finding.runbook() == Runbook.NODE_SICK
+                || !concern.finding.isOwn(self.id());
+        return othersMaySeeIt && now - concern.since < OLDER_MEMBER_WAIT;
     }
 
     private static boolean isSender(Concern concern, boolean sendsAll) {
@@ -242,15 +340,14 @@ final class AlertQueue {
     }
 
     /** Returns whether no older member can send for this node. A new node, or one that keeps restarting, thus does not take over. */
-    private static boolean isFirstMember(Node self, List<Node> members) {
-        return members.stream()
-                .filter(member -> !member.isSameProcessAs(self))
-                .noneMatch(member -> OLDEST.compare(member, self) < 0 && canSendFor(member, self));
+    private static boolean isFirstMember(Node self, List<Node> others) {
+        return others.stream()
+                .noneMatch(member -> Node.OLDEST_FIRST.compare(member, self) < 0 && canSendFor(member, self));
     }
 
     /** Returns whether the member reports all concerns that this node derives from the stores. */
     private static boolean canSendFor(Node member, Node self) {
-        return member.state() != NodeState.DRAINING
+        return !member.stops()
                 && (member.acceptsTasks() || !self.acceptsTasks())
                 && member.hasTaskStore() == self.hasTaskStore()
                 && member.schedulingOff() == self.schedulingOff()

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.alert;
 
+import java.util.Map;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ public final class AlertSender implements EngineLifecycle {
     private final @Nullable Webhook webhook;
     private final AlertFormat format;
     private final ClusterState cluster;
+    private final Runnable publishSelf;
     private final LongSupplier nanoTime;
     private final AlertQueue queue;
     private final ThreadPoolExecutor thread = new GuardedScheduler(1, EngineThreads.numbered("ha-alerts-"));
@@ -32,11 +34,15 @@ public final class AlertSender implements EngineLifecycle {
     /** Owned by the caller of {@link #onStatus}. */
     private @Nullable Future<?> lastCheck;
 
-    /** @param webhook null to send nothing, and to start no thread */
-    public AlertSender(@Nullable Webhook webhook, AlertFormat format, ClusterState cluster, LongSupplier nanoTime) {
+    /**
+     * @param webhook null to send nothing, and to start no thread
+     * @param publishSelf writes this node's member record from the cluster state
+     */
+    public AlertSender(@Nullable Webhook webhook, AlertFormat format, ClusterState cluster, Runnable publishSelf, LongSupplier nanoTime) {
         this.webhook = webhook;
         this.format = format;
         this.cluster = cluster;
+        this.publishSelf = publishSelf;
         this.nanoTime = nanoTime;
         this.queue = new AlertQueue(nanoTime.getAsLong());
         thread.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
@@ -60,14 +66,18 @@ public final class AlertSender implements EngineLifecycle {
     private void check(Status status, Webhook target, HttpClient client) {
         ClusterView view = cluster.view();
         List<Alert> alerts = queue.update(status, view.self(), view.members(), nanoTime.getAsLong());
-        if (alerts.isEmpty()) {
-            return;
-        }
         try {
-            boolean accepted = target.post(client, format.text(view.self().id(), alerts), TIMEOUT);
-            queue.onPosted(alerts, accepted, nanoTime.getAsLong());
+            if (!alerts.isEmpty()) {
+                boolean accepted = target.post(client, format.text(view.self().id(), alerts), TIMEOUT);
+                queue.onPosted(accepted, nanoTime.getAsLong());
+            }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // The node stops.
+        }
+        Map<String, String> open = queue.openAlerts();
+        if (!open.equals(view.self().alerts())) {
+            cluster.updateSelf(self -> self.withAlerts(open));
+            publishSelf.run();
         }
     }
 

@@ -22,7 +22,7 @@ import org.hatask.internal.actuator.report.MemberReporter;
 import org.hatask.internal.actuator.report.NodeStatistics;
 import org.hatask.internal.actuator.report.StatisticsPoller;
 import org.hatask.internal.actuator.status.ComponentReporter;
-import org.hatask.internal.actuator.status.FailingMasterTask;
+import org.hatask.internal.actuator.status.BlockingMasterTask;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.actuator.status.StatusEvaluator;
 import org.hatask.internal.actuator.status.StatusInput;
@@ -219,10 +219,11 @@ public final class HaReporter {
                 groups,
                 departed,
                 coordination.status(),
-                new HaReport.FailureDetectionInfo(health.isPanic(), health.sickTasks(), findings),
+                new HaReport.FailureDetectionInfo(health.isPanic(), health.faultyNodes(), findings),
                 engine.components().standbyStatus(),
-                FailingMasterTask.findAll(view, engine.tasks()),
+                BlockingMasterTask.findAll(view, engine.tasks()),
                 engine.marks().work(),
+                engine.marks().diagnosis(),
                 componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),

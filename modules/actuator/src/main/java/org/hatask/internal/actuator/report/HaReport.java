@@ -17,7 +17,6 @@ import org.hatask.internal.cluster.HistoryEntry;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.health.BreakerStatus;
-import org.hatask.internal.health.SickTask;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.hatask.internal.masteronly.StandbyStatus;
@@ -436,11 +435,10 @@ public record HaReport(
      * The cluster-wide results of failure detection.
      *
      * @param panic whether so many nodes are sick that none is excluded from calls
-     * @param sickTasks the tasks that were overdue on several nodes, which indicates a fault of the task instead of
-     *     the nodes
+     * @param faultyNodes the ids of the sick nodes that are themselves the cause, which timeouts alone do not show
      * @param findings the nodes that are starting or unfit, or that keep failing a task
      */
-    public record FailureDetectionInfo(boolean panic, List<SickTask> sickTasks, List<VisibleMark> findings) {}
+    public record FailureDetectionInfo(boolean panic, List<String> faultyNodes, List<VisibleMark> findings) {}
 
     /**
      * The load of a node.

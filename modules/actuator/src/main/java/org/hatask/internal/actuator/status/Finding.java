@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A concern as a {@link Check} has found it. {@link HaReport.Concern} is its form in the JSON, and describes the common components.
  *
  * @param cause tells the findings of one runbook apart
- * @param name the role, labels, group or kind of mark that tells the findings of one cause apart, or null
+ * @param name the role, labels or group that tells the findings of one cause apart, or null
  * @param blocks the categories of tasks that cannot run
  */
 public record Finding(
@@ -43,11 +43,9 @@ public record Finding(
         /** Only the direct calls of this node cannot reach the node. */
         OWN_CALLS,
         STOPPING,
-        /** The node is unfit, or keeps failing a task. */
+        /** The node is unfit. */
         MARK,
         MANY_NODES,
-        /** A task has exceeded its timeout on several nodes. */
-        OVERDUE,
         STANDBY
     }
 
@@ -113,10 +111,15 @@ public record Finding(
         String component = subject == null ? null : subject.component();
         // These faults can move from node to node with their work.
         String faultyNode = switch (runbook) {
-            case NO_MASTER, MASTER_TASK_FAILING, LONG_RUN, COMPONENT_FAILED -> null;
+            case NO_MASTER, TASK_FAILING, LONG_RUN, COMPONENT_FAILED -> null;
             default -> node;
         };
         return runbook.anchor() + " " + cause + " " + name + " " + faultyNode + " " + task() + " " + component;
+    }
+
+    /** Returns the {@link #id} of the concern that the task is failing. */
+    public static String idOfFailingTask(String task) {
+        return warning(Runbook.TASK_FAILING, "", null).about(Subject.ofTask(task, null)).id();
     }
 
     /** Returns the name of the affected task, or null. */
@@ -131,16 +134,15 @@ public record Finding(
 
     /** Returns whether some work waits or fails, so that the summary must not say that all tasks can run. */
     boolean holdsUpWork() {
-        return switch (cause) {
-            case OVERDUE -> true;
-            case STANDBY -> false; // The former primary may be working again.
-            default -> runbook.has(Runbook.Trait.HOLDS_UP_WORK);
-        };
+        // After a failure of the standby, the former primary may be working again.
+        return cause != Cause.STANDBY
+                && (severity != Severity.INFO || runbook != Runbook.TASK_FAILING)
+                && runbook.has(Runbook.Trait.HOLDS_UP_WORK);
     }
 
     /** Returns whether this is an own concern of the reporting node. A missing master is a concern of the cluster, whichever node it names. */
-    boolean isOwn(String self) {
-        return runbook.has(Runbook.Trait.OWN) || (self.equals(node) && runbook != Runbook.NO_MASTER);
+    public boolean isOwn(String self) {
+        return runbook.isOwn() || (self.equals(node) && runbook != Runbook.NO_MASTER);
     }
 
     /** Returns whether the finding depends only on the stores and on the declared tasks, and not on what this node has observed. */

@@ -11,12 +11,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.hatask.internal.actuator.report.GroupReporter;
 import org.hatask.internal.actuator.report.HaReport;
-import org.hatask.internal.actuator.report.HaReport.Severity;
-import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.link.LinkProblem;
-import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /** Checks the masters of the cluster and of its groups. */
@@ -34,25 +31,7 @@ final class MasterCheck implements Check {
         }
         groupProblems(input)
                 .forEach(finding -> found.add(finding.causedBy(Cause.GROUP).blocking(Set.of(TaskCategory.GROUP))));
-        input.masterTasks().forEach(task -> found.add(failingTask(task)));
         return found;
-    }
-
-    private static Finding failingTask(FailingMasterTask task) {
-        boolean blocking = task.problem().blocking();
-        return Finding.of(
-                        blocking ? Severity.CRITICAL : Severity.WARNING,
-                        Runbook.MASTER_TASK_FAILING,
-                        task.node(),
-                        OneLine.of(
-                                "is master, and its task " + task.task() + " "
-                                        + task.problem().how(),
-                                2 * Finding.MAX_QUOTE_LENGTH),
-                        null,
-                        "Check the node's log or take a thread dump. Promote another node if the cause is on this node;"
-                                + " set slowAfter if a long duration is normal")
-                .about(Subject.ofTask(task.task(), null))
-                .blocking(blocking ? Set.of(task.category()) : Set.of());
     }
 
     /** Returns why MASTER tasks cannot run, or null if they can. */

@@ -6,14 +6,16 @@ import static org.hatask.internal.actuator.status.Finding.warning;
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.internal.actuator.report.HaReport;
-import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.link.LinkProblem;
 import org.jspecify.annotations.Nullable;
 
-/** Checks the state and the health of the members, and the nodes that have left. */
+/**
+ * Checks the state and the health of the members, and the nodes that have left. The mark {@code FAILING} and a sickness from timeouts only
+ * steer the work, so {@link WorkCheck} reports those failures once their cause is known.
+ */
 final class NodeCheck implements Check {
 
     static final String CHECK_ADDRESS = "Check that the node is running and that its address is correct";
@@ -46,7 +48,7 @@ final class NodeCheck implements Check {
                         "left the cluster unexpectedly",
                         node.at(),
                         "Restart or replace the node, or dismiss it if it is no longer needed")));
-        checkCommonCauses(input.failureDetection(), found);
+        checkPanic(input.failureDetection(), found);
         return found;
     }
 
@@ -75,8 +77,8 @@ final class NodeCheck implements Check {
         HaReport.HealthInfo health = node.health();
         String text = "is " + health.status() + (health.reason() == null ? "" : ": " + health.reason());
         input.failureDetection().findings().stream()
-                .filter(mark -> mark.node().equals(node.id()) && mark.kind() != VisibleMark.Kind.STARTING)
-                .forEach(mark -> found.add(marked(mark, input.manualElection() && input.isMaster(node))));
+                .filter(mark -> mark.node().equals(node.id()) && mark.kind() == VisibleMark.Kind.UNFIT)
+                .forEach(mark -> found.add(unfit(input, node, mark)));
         switch (health.status()) {
             case UP, STARTING, UNFIT, FAILING -> {}
             case OVERLOADED -> found.add(info(Runbook.NODE_OVERLOADED, node.id(), text, health.since()));
@@ -92,9 +94,14 @@ final class NodeCheck implements Check {
                             .causedBy(causeOf(link)));
                 }
             }
-            case SICK, PROBING ->
-                found.add(warning(
-                        Runbook.NODE_SICK, node.id(), text, health.since(), "Check the node's log, load and heap"));
+            case SICK, PROBING -> {
+                // In a panic, the cause is probably not this node.
+                if (!input.failureDetection().panic()
+                        && input.failureDetection().faultyNodes().contains(node.id())) {
+                    found.add(warning(
+                            Runbook.NODE_SICK, node.id(), text, health.since(), "Check the node's log, load and heap"));
+                }
+            }
         }
     }
 
@@ -125,29 +132,16 @@ final class NodeCheck implements Check {
         };
     }
 
-    private static Finding marked(VisibleMark mark, boolean isAppointedMaster) {
-        String remedy = isAppointedMaster
+    private static Finding unfit(StatusInput input, HaReport.MemberInfo node, VisibleMark mark) {
+        String remedy = input.manualElection() && input.isMaster(node)
                 ? "Fix the cause. Promote another node if MASTER tasks are affected, because they stay on this node"
                 : "Check the node's log and fix the cause. The node returns by itself";
-        return warning(Runbook.NODE_SICK, mark.node(), "is " + mark.kind() + ": " + mark.reason(), mark.since(), remedy)
-                .causedBy(Cause.MARK)
-                .named(mark.kind().name())
-                .about(mark.task() == null ? null : Subject.ofTask(mark.task(), null));
+        return warning(Runbook.NODE_SICK, node.id(), "is UNFIT: " + mark.reason(), mark.since(), remedy)
+                .causedBy(Cause.MARK);
     }
 
-    /** Reports the symptoms that several nodes have, and whose cause is therefore not a node. */
-    private static void checkCommonCauses(HaReport.FailureDetectionInfo detection, List<Finding> found) {
-        for (var task : detection.sickTasks()) {
-            found.add(warning(
-                            Runbook.LONG_RUN,
-                            null,
-                            "Task " + task.task() + " is overdue on several nodes: " + String.join(", ", task.nodes()),
-                            task.since(),
-                            "Check the services and locks that the task waits for. If the duration is normal, raise its timeout or slowAfter")
-                    .causedBy(Cause.OVERDUE)
-                    .about(Subject.ofTask(task.task(), null)));
-        }
-        if (detection.panic()) {
+    private static void checkPanic(HaReport.FailureDetectionInfo detection, List<Finding> found) {
+        if (detection.panic() && !detection.faultyNodes().isEmpty()) {
             found.add(warning(
                             Runbook.NODE_SICK,
                             "Too many nodes are sick to exclude them, so all nodes receive tasks",

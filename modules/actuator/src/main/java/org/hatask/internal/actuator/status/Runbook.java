@@ -9,7 +9,6 @@ import java.util.Locale;
  */
 public enum Runbook {
     NO_MASTER(Trait.FROM_STORES),
-    MASTER_TASK_FAILING(Trait.HOLDS_UP_WORK, Trait.FROM_STORES),
     TASK_FAILING(Trait.HOLDS_UP_WORK, Trait.FROM_STORES),
     NO_NODE_FOR_TASKS(Trait.FROM_STORES),
     CALLS_WITHOUT_LINK,
@@ -64,6 +63,11 @@ public enum Runbook {
 
     boolean has(Trait trait) {
         return traits.contains(trait);
+    }
+
+    /** Returns whether each node that reports this concern has its own, although the concerns have the same id. */
+    public boolean isOwn() {
+        return has(Trait.OWN);
     }
 
     /** Returns the anchor of the heading, such as {@code no-master}. */

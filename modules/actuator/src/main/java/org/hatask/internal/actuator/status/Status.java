@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.status;
 
+import org.hatask.internal.cluster.Diagnosis;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -22,12 +23,21 @@ import org.jspecify.annotations.Nullable;
  * @param categories the categories of tasks that the application has
  * @param findings all findings with their start times, in the order of the report
  * @param phase the phase of this node
+ * @param diagnosis the table behind the findings about failing tasks and nodes
  */
-public record Status(Set<TaskCategory> categories, List<Finding> findings, NodePhase phase) {
+public record Status(Set<TaskCategory> categories, List<Finding> findings, NodePhase phase, Diagnosis diagnosis) {
 
     /** Returns false while this node reports only its own concerns. */
     public boolean isComplete() {
         return phase == NodePhase.RUNNING;
+    }
+
+    /** Returns the findings about the tasks and nodes that have stopped failing, but have not yet shown that the fault is over. */
+    public List<Finding> subsidedFindings() {
+        return WorkCheck.findings(diagnosis.accounts().stream()
+                .filter(account -> account.state() == Diagnosis.State.RECOVERED
+                        // The concern of a node also has other causes, whose alerts a dormant account must not hide.
+                        || (account.state() == Diagnosis.State.DORMANT && account.owner().node() == null)));
     }
 
     /** Keeps the node's own findings. A category that only other findings block is left out, because it is not known to be able to run. */
@@ -35,11 +45,12 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
         Status own = new Status(
                 categories,
                 findings.stream().filter(finding -> finding.isOwn(self)).toList(),
-                phase);
+                phase,
+                diagnosis);
         Set<TaskCategory> known = categories.stream()
                 .filter(category -> own.blocks(category) || !blocks(category))
                 .collect(Collectors.toSet());
-        return new Status(known, own.findings, phase);
+        return new Status(known, own.findings, phase, diagnosis);
     }
 
     public HaReport.ClusterStatus toReport() {

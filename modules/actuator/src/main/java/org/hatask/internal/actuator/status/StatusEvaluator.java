@@ -34,7 +34,7 @@ public final class StatusEvaluator {
                 .flatMap(check -> check.run(input).stream())
                 .sorted(Comparator.comparing(StatusEvaluator::rank).reversed())
                 .toList();
-        Status status = new Status(input.categories(), addStartTimes(findings, input.now()), input.phase());
+        Status status = new Status(input.categories(), addStartTimes(findings, input.now()), input.phase(), input.diagnosis());
         return status.isComplete() ? status : status.ownPart(input.self().id());
     }
 

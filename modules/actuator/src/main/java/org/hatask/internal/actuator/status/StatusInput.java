@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.status;
 
+import org.hatask.internal.cluster.Diagnosis;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -14,7 +15,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.RoleRule;
-import org.hatask.internal.cluster.WorkMarks;
+import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.link.LinkProblem;
 import org.hatask.internal.masteronly.StandbyStatus;
@@ -30,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  * @param master the master, or null. During a coordination outage, this is the last known master
  * @param masterless the current period without a master, or null
  * @param manualElection whether an operator chooses the master
- * @param masterTasks the problems of {@code MASTER} tasks on their current masters
- * @param work the evidence against tasks, by node id
+ * @param blockingTasks the {@code MASTER} tasks that block their current masters
+ * @param work the work reports by node id
+ * @param diagnosis the table of the failing tasks and nodes
  * @param components the {@code @MasterOnly} beans by node id. Their state is unknown on the nodes that were not polled
  * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
  * @param storedRoles the roles of the application's durable and scheduled tasks
@@ -56,8 +58,9 @@ public record StatusInput(
         CoordinationStatus coordination,
         HaReport.FailureDetectionInfo failureDetection,
         @Nullable StandbyStatus standby,
-        List<FailingMasterTask> masterTasks,
-        Map<String, WorkMarks> work,
+        List<BlockingMasterTask> blockingTasks,
+        Map<String, WorkReport> work,
+        Diagnosis diagnosis,
         Map<String, List<NodeStatistics.ComponentOnNode>> components,
         Set<Role> roles,
         Set<Role> storedRoles,

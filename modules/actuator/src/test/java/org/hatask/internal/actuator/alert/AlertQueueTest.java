@@ -3,6 +3,7 @@ package org.hatask.internal.actuator.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import org.hatask.internal.cluster.Diagnosis;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,9 +21,7 @@ import org.hatask.internal.actuator.status.NodePhase;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
-import org.hatask.internal.cluster.WorkMarks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -39,6 +38,7 @@ class AlertQueueTest {
     private Node self = N2;
     private List<Node> members = List.of(N2);
     private NodePhase phase = NodePhase.RUNNING;
+    private Diagnosis diagnosis = Diagnosis.NONE;
     private boolean accepts = true;
     private int second;
 
@@ -55,14 +55,27 @@ class AlertQueueTest {
         return finding(runbook, cause, node, null, Severity.WARNING, runbook.anchor());
     }
 
+    private static Finding aboutMail(Runbook runbook, Severity severity) {
+        return finding(runbook, Cause.GENERAL, null, FAILED.subject(), severity, runbook.anchor());
+    }
+
+    private static Diagnosis mailIs(Diagnosis.State state, int points) {
+        return new Diagnosis(List.of(
+                new Diagnosis.Account(Diagnosis.Owner.ofTask("mail"), state, points, 0, false, 0, "fails", List.of())));
+    }
+
+    private static Node havingSent(Node node, Finding finding) {
+        return node.withAlerts(Map.of(finding.id(), finding.severity().name()));
+    }
+
     /** Lets the time pass with these findings, and returns each posted alert with its second. */
     private List<String> during(int seconds, Finding... findings) {
         List<String> posted = new ArrayList<>();
         for (int end = second + seconds; second < end; second += 5) {
             long now = Duration.ofSeconds(second).toNanos();
-            List<Alert> alerts = queue.update(new Status(Set.of(), List.of(findings), phase), self, members, now);
+            List<Alert> alerts = queue.update(new Status(Set.of(), List.of(findings), phase, diagnosis), self, members, now);
             if (!alerts.isEmpty()) {
-                queue.onPosted(alerts, accepts, now);
+                queue.onPosted(accepts, now);
             }
             alerts.forEach(alert -> posted.add(
                     second + " " + (alert.ended() ? "ended" : alert.finding().severity()) + " "
@@ -140,37 +153,38 @@ class AlertQueueTest {
         members = List.of(N1, N2);
         assertThat(during(60, FAILED, warning(Runbook.NO_MASTER, Cause.GENERAL, null)))
                 .isEmpty();
-        assertThat(during(60, FAILED)).isEmpty();
-
-        members = List.of(N2);
-        assertThat(during(600, FAILED)).containsExactly("415 WARNING mail");
     }
 
     @Test
-    void aNewFirstMemberDoesNotPostponeWhatTheFormerOneMayNotHaveSent() {
-        Finding recent = failed("recent", Severity.WARNING);
-        members = List.of(N1, N2);
-        during(60, FAILED);
-        during(40, FAILED, recent);
+    void aSuccessorRepeatsOnlyTheAlertsThatTheChatHasNotAccepted() {
+        Finding unsent = failed("unsent", Severity.WARNING);
+        members = List.of(havingSent(N1, FAILED), N2);
+        during(60, FAILED, unsent);
         members = List.of(N2);
 
-        assertThat(during(60, failed("mail", Severity.CRITICAL), recent))
-                .containsExactly("100 CRITICAL mail", "100 WARNING recent");
+        assertThat(during(600, FAILED, unsent)).containsExactly("60 WARNING unsent");
+        assertThat(queue.openAlerts()).containsOnlyKeys(FAILED.id(), unsent.id());
+        assertThat(during(5, failed("mail", Severity.CRITICAL))).containsExactly("660 CRITICAL mail");
     }
 
     @Test
-    void aCrashOfTheFirstMemberRepeatsItsConcerns() {
+    void anObservationThatAnotherNodeHasSentIsNeitherRepeatedNorEndedTwice() {
+        Finding gone = warning(Runbook.NODE_GONE, Cause.GENERAL, "n3");
         members = List.of(N1, N2);
-        during(60, FAILED);
-        members = List.of(N2);
+        assertThat(during(45, gone)).isEmpty();
+        members = List.of(havingSent(N1, gone), N2);
+        assertThat(during(600, gone)).isEmpty();
+        assertThat(during(60)).isEmpty();
 
-        assertThat(during(60, FAILED, warning(Runbook.NODE_GONE, Cause.GENERAL, "n1")))
-                .containsExactly("90 WARNING mail", "90 WARNING node-gone");
+        members = List.of(N1, N2);
+        assertThat(during(60)).isEmpty();
+        members = List.of(N2);
+        assertThat(during(60)).isEmpty();
     }
 
     @ParameterizedTest
-    @CsvSource({"3, 5", "3, 20", "3, 60", "8, 10", "8, 40", "8, 240"})
-    void eachDeploymentRepeatsAConcernOnce(int nodes, int secondsPerNode) {
+    @CsvSource({"3, 10", "3, 20", "3, 60", "8, 10", "8, 40", "8, 240"})
+    void noDeploymentRepeatsAConcern(int nodes, int secondsPerNode) {
         Map<Node, AlertQueue> queues = new LinkedHashMap<>();
         for (int deployment = 0; deployment < 4; deployment++) {
             int messages = 0;
@@ -180,7 +194,7 @@ class AlertQueueTest {
                 queues.put(startedNow(id), new AlertQueue(0));
                 messages += countMessages(queues, secondsPerNode);
             }
-            assertThat(messages + countMessages(queues, 600)).isOne();
+            assertThat(messages + countMessages(queues, 600)).isEqualTo(deployment == 0 ? 1 : 0);
         }
     }
 
@@ -190,14 +204,18 @@ class AlertQueueTest {
 
     /** Lets the same time pass on each node. */
     private int countMessages(Map<Node, AlertQueue> queues, int seconds) {
-        members = List.copyOf(queues.keySet());
-        int start = second;
         int messages = 0;
-        for (Node node : members) {
-            self = node;
-            queue = queues.get(node);
-            second = start;
-            messages += during(seconds, FAILED).size();
+        for (int end = second + seconds; second < end; ) {
+            int start = second;
+            members = queues.entrySet().stream()
+                    .map(node -> node.getKey().withAlerts(node.getValue().openAlerts()))
+                    .toList();
+            for (Node node : queues.keySet()) {
+                self = node;
+                queue = queues.get(node);
+                second = start;
+                messages += during(5, FAILED).size();
+            }
         }
         return messages;
     }
@@ -210,7 +228,7 @@ class AlertQueueTest {
         "SCHEDULE_STALLED,",
         "BATCH_STUCK,",
         "LONG_RUN, n",
-        "MASTER_TASK_FAILING, n",
+        "TASK_FAILING, n",
         "COMPONENT_FAILED, n",
         "NO_MASTER, n"
     })
@@ -228,11 +246,8 @@ class AlertQueueTest {
     @ParameterizedTest
     @CsvSource({
         "NODE_GONE, GENERAL, n3, 3600",
-        "MASTER_TASK_FAILING, GENERAL, n2, 3600",
-        "TASK_FAILING, GENERAL, , 3600",
         "STORE_WENT_BACK, GENERAL, , 3600",
         "FAILED_AFTER_COMMIT, GENERAL, , 3600",
-        "LONG_RUN, OVERDUE, , 60",
         "NODE_UNREACHABLE, GENERAL, n3, 60",
         "NODE_SICK, MARK, n3, 60",
         "TASKS_NOT_SCHEDULED, GENERAL, , 60"
@@ -261,40 +276,70 @@ class AlertQueueTest {
     }
 
     @Test
-    void aMasterTaskIsResolvedByASuccessAndNotByAnotherMaster() {
-        Node master = startedNow("n3");
-        var problems = Map.of("mail", new NodeMarks.MasterTaskProblem("keeps failing", false));
-        members = List.of(N2, master.withMarks(new NodeMarks(false, null, Map.of(), null, false, problems, List.of())));
-        during(
-                60,
-                finding(Runbook.MASTER_TASK_FAILING, Cause.GENERAL, "n3", FAILED.subject(), Severity.WARNING, "mail"));
+    void aBlockedMasterIsResolvedBySuccessesAndNotByAHandOver() {
+        diagnosis = mailIs(Diagnosis.State.SUSPECT, 9);
+        during(60, aboutMail(Runbook.TASK_FAILING, Severity.CRITICAL));
 
-        assertThat(during(60)).as("a hand-over").isEmpty();
-        members = List.of(N2, startedNow("n3"));
-        assertThat(during(60)).as("a restart").isEmpty();
-        members = List.of(N2, master);
-        assertThat(during(60)).containsExactly("180 ended mail");
+        assertThat(during(60)).isEmpty();
+        diagnosis = Diagnosis.NONE;
+        assertThat(during(60)).containsExactly("120 ended task-failing");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"DORMANT, 20", "RECOVERED, 0"})
+    void aNodeThatJoinsAfterTheLastFailureSendsTheEndWhenTheTableDropsTheTask(Diagnosis.State state, int points) {
+        diagnosis = mailIs(state, points);
+        members = List.of(havingSent(N1, aboutMail(Runbook.TASK_FAILING, Severity.WARNING)), N2);
+        during(10);
+        members = List.of(N2);
+        assertThat(during(3600)).isEmpty();
+
+        diagnosis = Diagnosis.NONE;
+        assertThat(during(60)).singleElement().asString().startsWith("3635 ended Task mail fails");
     }
 
     @Test
-    void aThrowingTaskIsResolvedByASuccessAndNotByAConcernThatHidesIt() {
-        var throwing =
-                new WorkMarks.Throwing("mail", "fails", Instant.EPOCH, List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9), true);
-        members =
-                List.of(N2.withMarks(NodeMarks.NONE.withWork(new WorkMarks(List.of(throwing), List.of(), List.of()))));
-        during(
-                60,
-                finding(
-                        Runbook.TASK_FAILING,
-                        Cause.GENERAL,
-                        null,
-                        Subject.ofTask("mail", null),
-                        Severity.WARNING,
-                        "mail"));
+    void aFailingTaskHoldsBackItsSymptomsButNotItsFailedTasks() {
+        Finding symptom = aboutMail(Runbook.TASK_NOT_STOPPING, Severity.WARNING);
+        Finding failing = aboutMail(Runbook.TASK_FAILING, Severity.WARNING);
+        diagnosis = mailIs(Diagnosis.State.SUSPECT, 9);
+        assertThat(during(100, symptom)).isEmpty();
+        diagnosis = mailIs(Diagnosis.State.FAILING, 20);
+        assertThat(during(600, symptom, failing, FAILED))
+                .containsExactlyInAnyOrder("130 WARNING task-failing", "130 WARNING mail");
+        assertThat(during(60, aboutMail(Runbook.TASKS_STALLED, Severity.CRITICAL), failing, FAILED))
+                .containsExactly("700 CRITICAL tasks-stalled");
 
-        assertThat(during(60)).isEmpty();
-        members = List.of(N2);
-        assertThat(during(60)).containsExactly("120 ended mail");
+        diagnosis = Diagnosis.NONE;
+        assertThat(during(600, FAILED)).containsExactly("790 ended tasks-stalled");
+    }
+
+    @Test
+    void aStallKeepsItsAlertWhateverThePointsOfItsTask() {
+        Finding outage = aboutMail(Runbook.TASKS_STALLED, Severity.CRITICAL);
+        during(60, aboutMail(Runbook.TASKS_STALLED, Severity.WARNING));
+        diagnosis = mailIs(Diagnosis.State.SUSPECT, 1);
+        assertThat(during(120, outage)).containsExactly("60 CRITICAL tasks-stalled");
+        assertThat(during(60)).hasSize(1);
+
+        assertThat(during(60, outage)).hasSize(1);
+        diagnosis = Diagnosis.NONE;
+        assertThat(during(120, outage)).isEmpty();
+    }
+
+    @Test
+    void anAlertAboutTheOwnNodeIsNotShared() {
+        assertThat(during(60, aboutMail(Runbook.FAILED_AFTER_COMMIT, Severity.WARNING))).hasSize(1);
+
+        assertThat(queue.openAlerts()).isEmpty();
+    }
+
+    @Test
+    void aSymptomWaitsOnlyThreeMinutesForTheDiagnosis() {
+        diagnosis = mailIs(Diagnosis.State.SUSPECT, 1);
+
+        assertThat(during(600, aboutMail(Runbook.TASK_NOT_STOPPING, Severity.WARNING)))
+                .containsExactly("180 WARNING task-not-stopping");
     }
 
     @Test
@@ -311,7 +356,7 @@ class AlertQueueTest {
         return Stream.of(
                 warning(Runbook.NO_MASTER, Cause.GENERAL, "n3"),
                 warning(Runbook.NO_NODE_FOR_TASKS, Cause.GENERAL, null),
-                warning(Runbook.LONG_RUN, Cause.OVERDUE, null),
+                warning(Runbook.LONG_RUN, Cause.GENERAL, null),
                 warning(Runbook.NODE_GONE, Cause.GENERAL, "n3"),
                 warning(Runbook.DURABLE_STORE_SILENT, Cause.GENERAL, null));
     }
@@ -338,7 +383,7 @@ class AlertQueueTest {
     void aMemberThatMayNotReportTheConcernIsNotFirst(Node member) {
         members = List.of(member, N2);
 
-        assertThat(during(60, FAILED)).containsExactly("30 WARNING mail");
+        assertThat(during(60, FAILED)).containsExactly((member.stops() ? 30 : 55) + " WARNING mail");
     }
 
     @Test
@@ -360,7 +405,7 @@ class AlertQueueTest {
 
     @Test
     void theEndIsSentAlsoIfTheSenderOfTheStartHasDied() {
-        members = List.of(N1, N2);
+        members = List.of(havingSent(N1, FAILED), N2);
         during(60, FAILED);
         during(10);
         members = List.of(N2);

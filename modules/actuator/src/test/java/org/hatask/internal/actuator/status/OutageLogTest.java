@@ -3,6 +3,7 @@ package org.hatask.internal.actuator.status;
 import static java.time.Instant.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.hatask.internal.cluster.Diagnosis;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -29,7 +30,7 @@ class OutageLogTest {
     private final OutageLog log = new OutageLog(() -> status, new ConcernEvents(events::add), any -> {});
 
     private static Status status(Finding... findings) {
-        return new Status(Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING);
+        return new Status(Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE);
     }
 
     private void check(int times) {
@@ -102,7 +103,7 @@ class OutageLogTest {
     @Test
     void aStoppingNodeDoesNotEndTheConcernsThatItNoLongerReports(CapturedOutput output) {
         check(3);
-        status = new Status(Set.of(), List.of(), NodePhase.STOPPING);
+        status = new Status(Set.of(), List.of(), NodePhase.STOPPING, Diagnosis.NONE);
         check(1);
 
         assertThat(events).map(ConcernEvent::ended).containsExactly(false);

@@ -2,6 +2,7 @@ package org.hatask.internal.actuator.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.hatask.internal.cluster.Diagnosis;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -24,15 +25,13 @@ import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
-import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
-import org.hatask.internal.cluster.WorkMarks;
+import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.durable.model.CleanupBlocker;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.durable.watch.Standstill;
 import org.hatask.internal.durable.watch.UnrunnableTasks;
-import org.hatask.internal.health.SickTask;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.support.Documentation;
 import org.junit.jupiter.api.Test;
@@ -79,8 +78,9 @@ class StatusEvaluatorTest {
             null);
 
     private Map<String, Integer> leads = Map.of();
-    private List<FailingMasterTask> masterTasks = List.of();
-    private Map<String, WorkMarks> work = Map.of();
+    private List<BlockingMasterTask> blockingTasks = List.of();
+    private Map<String, WorkReport> work = Map.of();
+    private Diagnosis diagnosis = Diagnosis.NONE;
     private MissingLabels missingLabels = MissingLabels.NONE;
     private Set<Role> storedRoles = Set.of();
     private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
@@ -105,8 +105,9 @@ class StatusEvaluatorTest {
                         Connectivity.valueOf(connection), NOON, connectString, Duration.ofSeconds(6), null),
                 failureDetection,
                 null,
-                masterTasks,
+                blockingTasks,
                 work,
+                diagnosis,
                 components,
                 Set.of(Role.MASTER, Role.ANY),
                 storedRoles,
@@ -458,7 +459,7 @@ class StatusEvaluatorTest {
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
         failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of(new SickTask("desk.price", List.of("n2", "n3"), NOON)), List.of());
+                true, List.of("n2"), List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 
@@ -468,26 +469,56 @@ class StatusEvaluatorTest {
                 .containsExactly(
                         "n3 is UNREACHABLE: connection refused",
                         "n9 left the cluster unexpectedly",
-                        "Task desk.price is overdue on several nodes: n2, n3",
                         "Too many nodes are sick to exclude them, so all nodes receive tasks");
     }
 
+    private static Diagnosis.Account account(String task, String node, Diagnosis.State state) {
+        return new Diagnosis.Account(
+                new Diagnosis.Owner(task, node, node), state, 12, 0, false, 0, "fails", List.of("n1", "n2"));
+    }
+
     @Test
-    void aTaskThatThrowsEverywhereBlamesNoNodeAndGetsNoSecondConcern() {
-        var throwing = new WorkMarks.Throwing(
-                "mail", "keeps failing with X", NOON, List.of(0, 1, 2, 3, 4, 5, 6, 7, 8, 9), true);
-        work = Map.of("n1", new WorkMarks(List.of(throwing), List.of(), List.of("export")));
+    void eachFailingTaskAndEachBlamedNodeIsOneConcern() {
+        work = Map.of("n1", new WorkReport(null, null, List.of(), List.of("export")));
+        diagnosis = new Diagnosis(List.of(
+                account("mail", null, Diagnosis.State.FAILING),
+                account("rare", null, Diagnosis.State.DORMANT),
+                account("past", null, Diagnosis.State.RECOVERED),
+                account("noisy", null, Diagnosis.State.SUSPECT),
+                account("scan", "n2", Diagnosis.State.FAILING),
+                account("print", "n2", Diagnosis.State.FAILING)));
 
-        assertThat(texts(evaluate(member("n1", "a", "UP", HEALTHY)), Severity.WARNING))
+        HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY));
+
+        assertThat(texts(status, Severity.WARNING))
                 .containsExactly(
-                        "Task mail keeps failing with X wherever it runs",
+                        "Task mail fails, on n1, n2",
+                        "n2 fails work that succeeds on other nodes: task scan fails; task print fails",
                         "n1 still runs task export, although it was interrupted");
+        assertThat(texts(status, Severity.INFO)).singleElement().asString().startsWith("Task rare fails");
+    }
 
-        masterTasks = List.of(new FailingMasterTask(
-                "n1", "mail", TaskCategory.MASTER, new NodeMarks.MasterTaskProblem("fails", false)));
-        assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns())
-                .map(HaReport.Concern::runbook)
-                .containsExactly("master-task-failing", "task-not-stopping");
+    @Test
+    void aBlockedMasterRaisesTheSeverityOfTheConcernOfItsTask() {
+        diagnosis = new Diagnosis(List.of(account("mail", null, Diagnosis.State.FAILING)));
+        String id = status(member("n1", "a", "UP", HEALTHY)).findings().get(0).id();
+
+        blockingTasks = List.of(new BlockingMasterTask("n1", "mail", TaskCategory.MASTER, "hangs"));
+
+        Status status = status(member("n1", "a", "UP", HEALTHY));
+        assertThat(status.findings()).map(Finding::id).containsExactly(id);
+        assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, false);
+        assertThat(texts(status.toReport(), Severity.CRITICAL)).containsExactly("n1 is master, and its task mail hangs");
+    }
+
+    @Test
+    void marksAndTimeoutsThatOnlySteerTheWorkAreNoConcern() {
+        failureDetection = new HaReport.FailureDetectionInfo(
+                true, List.of(), List.of(new VisibleMark("n1", VisibleMark.Kind.FAILING, "mail", "fails", NOON)));
+
+        assertThat(evaluate(member("n1", "a", "UP", new HaReport.HealthInfo(HealthStatus.SICK, "timeouts", NOON)))
+                        .concerns())
+                .isEmpty();
     }
 
     @Test
@@ -555,14 +586,14 @@ class StatusEvaluatorTest {
         storedRoles = Set.of(Role.WORKER, Role.ANY);
         missingLabels = new MissingLabels(Map.of("render", Set.of("gpu"), "scan", Set.of("eu")), Map.of());
         failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of(), List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)));
+                false, List.of("n1"), List.of(new VisibleMark("n1", VisibleMark.Kind.UNFIT, null, "disk full", NOON)));
 
         List<Finding> findings = status(
                         member("n1", "a", "DRAINED", new HaReport.HealthInfo(HealthStatus.SICK, "slow", NOON)))
                 .findings();
 
         assertThat(findings.stream().collect(Collectors.groupingBy(Finding::runbook, Collectors.counting())))
-                .isEqualTo(Map.of(Runbook.NO_MASTER, 2L, Runbook.NO_NODE_FOR_TASKS, 5L, Runbook.NODE_SICK, 3L));
+                .isEqualTo(Map.of(Runbook.NO_MASTER, 2L, Runbook.NO_NODE_FOR_TASKS, 5L, Runbook.NODE_SICK, 2L));
         assertThat(findings).map(Finding::id).doesNotHaveDuplicates();
     }
 

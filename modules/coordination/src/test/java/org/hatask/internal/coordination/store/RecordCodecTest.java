@@ -3,6 +3,9 @@ package org.hatask.internal.coordination.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
+import org.hatask.internal.cluster.NodeBuilder;
+import org.hatask.internal.cluster.Diagnosis;
+import org.hatask.internal.cluster.WorkReport;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -215,5 +218,18 @@ class RecordCodecTest {
 
     private static String text(byte[] json) {
         return new String(json, StandardCharsets.UTF_8);
+    }
+
+    @Test
+    void aMemberRecordKeepsTheCountsTheDiagnosisAndTheAlerts() {
+        var round = new WorkReport.Round(7, Map.of("mail", new WorkReport.Counts(1, 2, 3, 4, true, "fails")));
+        var account = new Diagnosis.Account(
+                Diagnosis.Owner.ofTask("mail"), Diagnosis.State.FAILING, 1 / 3.0, 0, true, 0, "fails", List.of("n1"));
+        Node node = NodeBuilder.aNode("n1", "a")
+                .build()
+                .withWork(new WorkReport(round, new Diagnosis(List.of(account)), List.of("a"), List.of("b")))
+                .withAlerts(Map.of("task-failing mail", "WARNING"));
+
+        assertThat(RecordCodec.readNode(RecordCodec.writeMember(node, null))).contains(node);
     }
 }

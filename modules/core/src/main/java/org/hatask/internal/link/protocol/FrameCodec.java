@@ -10,7 +10,6 @@ import java.util.Map;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.health.OverdueTask;
 import org.hatask.internal.text.OneLine;
 
 /**
@@ -134,13 +133,6 @@ public final class FrameCodec {
             out.putBlock(encodeName(task.task(), MAX_NAME, "task name"))
                     .putBlock(encodeName(task.taskId(), MAX_NAME, "task id"))
                     .putLong(task.runningMillis());
-        }
-        out.putShort(report.overdue().size());
-        for (OverdueTask entry : report.overdue()) {
-            out.putBlock(encodeName(entry.task(), MAX_NAME, "task name"))
-                    .putBlock(encodeName(entry.taskId(), MAX_NAME, "task id"))
-                    .putBlock(encodeName(entry.nodeId(), MAX_NODE_ID, "node id"))
-                    .putLong(entry.runningMillis());
         }
         for (List<String> tasks : List.of(report.overloaded(), report.full())) {
             out.putShort(tasks.size());
@@ -273,12 +265,6 @@ public final class FrameCodec {
         while (running.size() < runningCount) {
             running.add(new NodeReport.RunningTask(readString(in, MAX_NAME), readString(in, MAX_NAME), in.getLong()));
         }
-        List<OverdueTask> overdue = new ArrayList<>();
-        int overdueCount = inRange(in.getShort(), 0, NodeReport.MAX_RUNNING, "number of overdue tasks");
-        while (overdue.size() < overdueCount) {
-            overdue.add(new OverdueTask(
-                    readString(in, MAX_NAME), readString(in, MAX_NAME), readString(in, MAX_NODE_ID), in.getLong()));
-        }
         List<String> overloaded = readTaskNames(in, "number of overloaded tasks");
         List<String> full = readTaskNames(in, "number of full tasks");
         long epoch = in.getLong();
@@ -286,7 +272,7 @@ public final class FrameCodec {
         // Skip the fields that a later version may append.
         in.position(in.limit());
         return new Frame.Heartbeat(
-                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, epoch),
+                new NodeReport(uptime, load, heapUsed, heapMax, inFlight, running, overloaded, full, epoch),
                 timestamps);
     }
 

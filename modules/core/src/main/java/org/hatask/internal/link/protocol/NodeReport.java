@@ -3,7 +3,6 @@ package org.hatask.internal.link.protocol;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.List;
-import org.hatask.internal.health.OverdueTask;
 
 /**
  * The status that a node sends with every heartbeat.
@@ -14,7 +13,6 @@ import org.hatask.internal.health.OverdueTask;
  * @param heapMax the maximum heap in bytes
  * @param inFlight the number of running and queued attempts
  * @param running the running attempts, truncated to {@value #MAX_RUNNING}
- * @param overdue the tasks that still run after their timeout, truncated to {@value #MAX_RUNNING}
  * @param overloaded the tasks whose calls wait for a thread although their runs are not slow, truncated to
  *     {@value #MAX_RUNNING}
  * @param full the tasks without a free slot, truncated to {@value #MAX_RUNNING}
@@ -28,7 +26,6 @@ public record NodeReport(
         long heapMax,
         int inFlight,
         List<RunningTask> running,
-        List<OverdueTask> overdue,
         List<String> overloaded,
         List<String> full,
         long epoch) {
@@ -40,7 +37,6 @@ public record NodeReport(
 
     public NodeReport {
         running = List.copyOf(running.size() > MAX_RUNNING ? running.subList(0, MAX_RUNNING) : running);
-        overdue = List.copyOf(overdue.size() > MAX_RUNNING ? overdue.subList(0, MAX_RUNNING) : overdue);
         overloaded = overloaded.stream().limit(MAX_RUNNING).toList();
         full = full.stream().limit(MAX_RUNNING).toList();
     }
@@ -55,7 +51,7 @@ public record NodeReport(
     public record RunningTask(String task, String taskId, long runningMillis) {}
 
     /** Creates a report with the current uptime, load and heap usage of this JVM, and without busy tasks or an epoch. */
-    public static NodeReport capture(int inFlight, List<RunningTask> running, List<OverdueTask> overdue) {
+    public static NodeReport capture(int inFlight, List<RunningTask> running) {
         MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
         return new NodeReport(
                 ManagementFactory.getRuntimeMXBean().getUptime(),
@@ -64,7 +60,6 @@ public record NodeReport(
                 heap.getMax(),
                 inFlight,
                 running,
-                overdue,
                 List.of(),
                 List.of(),
                 UNKNOWN_EPOCH);
@@ -73,11 +68,11 @@ public record NodeReport(
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
         return new NodeReport(
-                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloaded, full, newEpoch);
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloaded, full, newEpoch);
     }
 
     public NodeReport withBusyTasks(List<String> overloadedTasks, List<String> fullTasks) {
         return new NodeReport(
-                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overdue, overloadedTasks, fullTasks, epoch);
+                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloadedTasks, fullTasks, epoch);
     }
 }

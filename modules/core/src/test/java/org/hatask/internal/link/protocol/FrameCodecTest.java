@@ -17,7 +17,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.health.OverdueTask;
 import org.hatask.internal.link.protocol.NodeReport.RunningTask;
 import org.hatask.support.Fixtures;
 import org.junit.jupiter.api.Tag;
@@ -41,7 +40,7 @@ class FrameCodecTest {
                 new Frame.Cancelled(5),
                 new Frame.Cancel(-1),
                 new Frame.Heartbeat(
-                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), List.of(), -1),
+                        new NodeReport(1, -1.5, 2, 3, 4, List.of(), List.of(), List.of(), -1),
                         new Frame.RoundTripTimestamps(0, 0, 0)),
                 new Frame.Heartbeat(
                         new NodeReport(
@@ -51,7 +50,6 @@ class FrameCodecTest {
                                 3,
                                 4,
                                 List.of(new RunningTask("a", "b", 5), new RunningTask("ü", "", 0)),
-                                List.of(new OverdueTask("a", "b", "n2", 700_000), new OverdueTask("ü", "", "", 0)),
                                 List.of("a", "ü"),
                                 List.of("ü"),
                                 7),
@@ -163,7 +161,7 @@ class FrameCodecTest {
     @Test
     void aHeartbeatMayGrow() throws Exception {
         Frame.Heartbeat beat = new Frame.Heartbeat(
-                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), List.of(), 8),
+                new NodeReport(1, 0.5, 2, 3, 4, List.of(), List.of(), List.of(), 8),
                 new Frame.RoundTripTimestamps(5, 6, 7));
         byte[] bytes = FrameCodec.encode(beat);
 

@@ -1,5 +1,6 @@
 package org.hatask.campaign.programs;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.UncheckedIOException;
@@ -76,6 +77,15 @@ final class NodeApi {
         // The code is 503 while there is no master.
         return send(request(node, "/actuator/ha/status").timeout(SAMPLE_TIMEOUT), Set.of(200, 503))
                 .thenApply(body -> body.map(json -> parse(json, Status.class)));
+    }
+
+    CompletableFuture<Set<String>> failingNodes(String node) {
+        return send(request(node, "/actuator/ha/failureDetection").timeout(SAMPLE_TIMEOUT), Set.of(200))
+                .thenApply(body -> body.stream()
+                        .flatMap(json -> parse(json, JsonNode.class).findParents("kind").stream())
+                        .filter(mark -> mark.path("kind").asText().equals("FAILING"))
+                        .map(mark -> mark.path("node").asText())
+                        .collect(Collectors.toSet()));
     }
 
     Optional<ClusterView> view(String node) {

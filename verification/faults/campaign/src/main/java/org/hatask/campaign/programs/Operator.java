@@ -63,10 +63,12 @@ final class Operator {
         long time = System.nanoTime();
         Map<String, CompletableFuture<Optional<Status>>> requests = new HashMap<>();
         api.runningNodes().forEach(node -> requests.put(node, api.status(node)));
+        CompletableFuture<Set<String>> marks = api.failingNodes(lister);
         return api.tasks(lister, UNFINISHED, NodeApi.SAMPLE_TIMEOUT).map(tasks -> {
             Map<String, Status> statuses = new TreeMap<>();
             requests.forEach((node, request) -> request.join().ifPresent(status -> statuses.put(node, status)));
-            return new Sample(time, System.nanoTime(), tasks, statuses);
+            Set<String> failingNodes = marks.join();
+            return new Sample(time, System.nanoTime(), tasks, statuses, failingNodes);
         });
     }
 

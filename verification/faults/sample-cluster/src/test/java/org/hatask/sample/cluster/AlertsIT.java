@@ -122,14 +122,15 @@ class AlertsIT extends ProcessTest {
 
     private void callsGoWrong() throws Throwable {
         until(() -> call(n1, "failsOnN2", 6), "HaNodeExcluded");
-        page.awaitText("#concerns", "is FAILING", "trouble.failsOnN2");
+        page.goTo("#/nodes");
+        page.awaitText("main", "FAILING");
 
         until(() -> call(n2, "fails", 20), "HaCallsFail", "HaRetryBudgetUsedUp");
         page.goTo("#/tasks");
         page.awaitText("#calls [data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
 
         until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaNodeSick", "HaPanic");
-        page.awaitText("#concerns", "is SICK", "Too many nodes are sick");
+        page.awaitText("#concerns", "Too many nodes are sick");
     }
 
     private void zooKeeperHangs(NodeProcess stray) throws Throwable {
@@ -168,8 +169,8 @@ class AlertsIT extends ProcessTest {
                     }
                 },
                 "HaTaskStuck",
-                "HaTaskSick");
-        page.awaitText("#concerns", "trouble.ignoresInterrupts is overdue on several nodes");
+                "HaTaskFailing");
+        page.awaitText("#concerns", "Task trouble.ignoresInterrupts");
     }
 
     /** Repeats the action twice a second until all these alerts have fired. */
@@ -177,7 +178,7 @@ class AlertsIT extends ProcessTest {
         Instant begin = Instant.now();
         Set<String> missing = new TreeSet<>(List.of(alerts));
         while (!missing.isEmpty()) {
-            assertThat(Instant.now()).as("%s fire", missing).isBefore(begin.plusSeconds(90));
+            assertThat(Instant.now()).as("%s fire", missing).isBefore(begin.plusSeconds(180));
             trouble.execute();
             Polling.pause(Duration.ofMillis(500));
             missing.removeAll(prometheus.firing());

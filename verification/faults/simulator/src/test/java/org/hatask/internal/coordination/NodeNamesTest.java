@@ -144,7 +144,7 @@ class NodeNamesTest {
     }
 
     private static LinkInfo linkTo(SimulatedNode peer) {
-        NodeReport report = NodeReport.capture(0, List.of(), List.of()).withEpoch(peer.heldEpoch());
+        NodeReport report = NodeReport.capture(0, List.of()).withEpoch(peer.heldEpoch());
         return new LinkInfo(peer.node.id(), peer.node.incarnation(), true, Instant.EPOCH, 0, 0, Instant.EPOCH, report);
     }
 

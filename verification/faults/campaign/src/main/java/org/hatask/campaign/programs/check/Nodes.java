@@ -30,6 +30,7 @@ record Nodes(History history) {
                 .anyMatch(concern -> Runbooks.AVOIDED_NODE.contains(concern.runbook())
                         && process.node().equals(concern.node()));
         return !isAvoided
+                && !sample.failingNodes().contains(process.node())
                 && process.at(sample.time())
                         .filter(heartbeat -> heartbeat.phase() == Heartbeat.Phase.READY && !heartbeat.broken())
                         .filter(heartbeat -> heartbeat.hasRole(task.role()))

@@ -83,21 +83,19 @@ record StatusPromises(History history, List<Wait> waits, List<Violation> violati
     /** If work is left, the status is right not to be OK, and another promise is broken. */
     private void theStatusIsOkAtTheEnd(Sample last) {
         boolean isExplained =
-                last.concerns().findAny().isPresent() && last.concerns().allMatch(this::awaitsATrial);
+                last.concerns().findAny().isPresent() && last.concerns().allMatch(this::awaitsSuccesses);
         if (last.unfinished().isEmpty() && !last.isQuiet(history.scenario().nodes()) && !isExplained) {
             add("The status is OK when all faults and all work have ended.", last);
         }
     }
 
-    /** Without further tasks, the mark of a failing node can last for many minutes, and the report of a failing task for an hour. */
-    private boolean awaitsATrial(Sample.Concern concern) {
+    /** Without further tasks, the report of a failing task or node can last for an hour, and five minutes after a success. */
+    private boolean awaitsSuccesses(Sample.Concern concern) {
         boolean isAboutTask = concern.runbook().equals("task-failing");
-        Map<Declaration, Attempt> latest = new HashMap<>();
-        history.attempts().stream()
-                .filter(attempt -> isAboutTask || attempt.node().equals(concern.node()))
-                .forEach(attempt -> latest.put(history.declaration(attempt), attempt));
         return (isAboutTask || concern.isMark())
-                && latest.values().stream().anyMatch(attempt -> !attempt.endedWith(Kind.RETURNED));
+                && history.attempts().stream()
+                        .filter(attempt -> isAboutTask || attempt.node().equals(concern.node()))
+                        .anyMatch(attempt -> !attempt.endedWith(Kind.RETURNED));
     }
 
     private void add(String promise, Sample sample) {

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param time the start of the requests
  * @param unfinished the tasks that have neither succeeded nor been cancelled
  * @param statuses by node, of those nodes that have responded
+ * @param failingNodes the nodes with the mark {@code FAILING}, which is no concern of the status
  */
-public record Sample(long time, long endedAt, List<StoredTask> unfinished, Map<String, Status> statuses) {
+public record Sample(long time, long endedAt, List<StoredTask> unfinished, Map<String, Status> statuses, Set<String> failingNodes) {
 
     @JsonIgnoreProperties(ignoreUnknown = true)
     public record Status(String level, List<Concern> concerns) {}
@@ -24,7 +25,7 @@ public record Sample(long time, long endedAt, List<StoredTask> unfinished, Map<S
 
         /** Returns whether the node is unfit or keeps failing a task. The runbook also has other causes. */
         public boolean isMark() {
-            return runbook.equals("node-sick") && (text.startsWith("is UNFIT") || text.startsWith("is FAILING"));
+            return runbook.equals("node-sick") && (text.startsWith("is UNFIT") || text.startsWith("fails work"));
         }
 
         /** Returns whether no program and no fault gives a reason for this concern. No program requires a label. */

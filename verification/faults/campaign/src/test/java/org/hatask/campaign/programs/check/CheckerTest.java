@@ -3,6 +3,7 @@ package org.hatask.campaign.programs.check;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Set;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -272,7 +273,7 @@ class CheckerTest {
 
     private static Sample sample(int second, List<StoredTask> unfinished, List<Sample.Concern> concerns) {
         Sample.Status status = new Sample.Status(concerns.isEmpty() ? "OK" : "DEGRADED", concerns);
-        return new Sample(SECONDS.toNanos(second), SECONDS.toNanos(second), unfinished, Map.of("n1", status));
+        return new Sample(SECONDS.toNanos(second), SECONDS.toNanos(second), unfinished, Map.of("n1", status), Set.of());
     }
 
     private static StoredTask task(TaskState state, int attempts) {

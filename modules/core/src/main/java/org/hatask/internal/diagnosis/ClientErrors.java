@@ -1,4 +1,4 @@
-package org.hatask.internal.health;
+package org.hatask.internal.diagnosis;
 
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.web.ErrorResponse;
