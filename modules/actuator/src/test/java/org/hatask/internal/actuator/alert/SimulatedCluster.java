@@ -1,0 +1,362 @@
+package org.hatask.internal.actuator.alert;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.Role;
+import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.actuator.status.Status;
+import org.hatask.internal.cluster.Coordination.Connectivity;
+import org.hatask.internal.cluster.Coordination.CoordinationStatus;
+import org.hatask.internal.cluster.Master;
+import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.dispatch.SimulatedClock;
+import org.hatask.internal.durable.watch.DurableStatus;
+import org.hatask.internal.durable.watch.TaskFailures;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.Trace;
+import org.hatask.internal.health.Verdict;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Models a cluster on a simulated clock: the coordination store, the election, deployments and the task store. Each
+ * {@link SimulatedMember} makes calls and executes them. Times are nanoseconds.
+ */
+final class SimulatedCluster extends SimulatedClock {
+
+    static final long MINUTE = 60 * SECOND;
+    static final long HOUR = 60 * MINUTE;
+    static final long DAY = 24 * HOUR;
+
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+    private static final long RECORD_DELAY = 300 * MILLI;
+    private static final long SESSION_TIMEOUT = 10 * SECOND;
+    private static final long DRAIN_TIMEOUT = 20 * SECOND;
+
+    /** What the method of a task does. It succeeds if there is no error. */
+    record Run(long nanos, @Nullable Throwable error, boolean ignoresInterrupt) {
+
+        static Run taking(long nanos) {
+            return new Run(nanos, null, false);
+        }
+
+        static Run throwing(Throwable error) {
+            return new Run(5 * MILLI, error, false);
+        }
+    }
+
+    /** Changes what an attempt does when it starts. */
+    interface Fault {
+        Run apply(SimulatedMember member, Attempt attempt, Run usual);
+    }
+
+    final TaskRegistry tasks;
+    final boolean standalone;
+    final Random random;
+    final Operator operator = new Operator(this);
+
+    /** The living processes, oldest first. */
+    final List<SimulatedMember> members = new ArrayList<>();
+
+    Fault fault = (member, attempt, usual) -> usual;
+    long epoch;
+
+    /** The writes of member records, without those of joining and stopping nodes. */
+    int writes;
+
+    @Nullable
+    Instant storeDownSince;
+
+    private final Map<String, Node> records = new LinkedHashMap<>();
+    private final List<HaReport.DepartureInfo> vanished = new ArrayList<>();
+    private final Map<String, TaskFailures> failedTasks = new LinkedHashMap<>();
+    private @Nullable Master master;
+    private int startedMembers;
+    private long storedTasks;
+    private long lastActivityAt;
+
+    SimulatedCluster(List<TaskDefinition> tasks, boolean standalone, long seed) {
+        this.tasks = new TaskRegistry(tasks);
+        this.standalone = standalone;
+        this.random = new Random(new Random(seed).nextLong());
+        every(SECOND, this::tick);
+    }
+
+    Instant instant() {
+        return START.plusNanos(now());
+    }
+
+    // --- time
+
+    /** Ends the long pauses between the ticks. */
+    void wake() {
+        lastActivityAt = now();
+    }
+
+    /** Ticks every second during work, every five seconds after it as an idle node does, and once a minute when all is quiet. */
+    private void tick() {
+        long second = now() / SECOND;
+        for (SimulatedMember member : members) {
+            if (!member.isIdle()) {
+                wake();
+            }
+        }
+        long quietFor = now() - lastActivityAt;
+        int interval = quietFor <= SECOND ? 1 : quietFor < 30 * SECOND || operator.seesConcern() ? 5 : 60;
+        if (second % interval != 0) {
+            return;
+        }
+        elect();
+        for (int i = 0; i < members.size(); i++) {
+            SimulatedMember member = members.get(i);
+            member.reportWaits();
+            member.node.tick();
+            if (member.view().isJoined() && operator.isStatusDue(member)) {
+                Status status = member.node.status();
+                operator.read(member, status);
+                member.node.sendAlerts(status);
+            }
+        }
+    }
+
+    // --- members
+
+    SimulatedMember start(Duration clockSkew) {
+        SimulatedMember member = new SimulatedMember(this, "n" + ++startedMembers, clockSkew);
+        members.add(member);
+        vanished.clear();
+        store(member.view().self());
+        return member;
+    }
+
+    /** Replaces all members, one a minute. */
+    void deploy(boolean startsFirst, boolean oldestFirst) {
+        List<SimulatedMember> old = new ArrayList<>(members);
+        if (!oldestFirst) {
+            Collections.reverse(old);
+        }
+        for (int i = 0; i < old.size(); i++) {
+            SimulatedMember member = old.get(i);
+            after(i * MINUTE + (startsFirst ? 0 : 40 * SECOND), () -> start(Duration.ZERO));
+            after(i * MINUTE + (startsFirst ? 20 * SECOND : 0), () -> stop(member));
+        }
+    }
+
+    private void stop(SimulatedMember member) {
+        member.publish(member.view().self().withState(NodeState.DRAINING));
+        leaveWhenIdle(member, now() + DRAIN_TIMEOUT);
+    }
+
+    private void leaveWhenIdle(SimulatedMember member, long deadline) {
+        after(SECOND, () -> {
+            if (member.isIdle() || now() >= deadline) {
+                end(member);
+                remove(member);
+            } else {
+                leaveWhenIdle(member, deadline);
+            }
+        });
+    }
+
+    void crash(SimulatedMember member) {
+        end(member);
+        after(SESSION_TIMEOUT, () -> {
+            String incarnation = member.view().self().incarnation();
+            vanished.add(new HaReport.DepartureInfo(member.id, incarnation, instant(), HaReport.Departure.VANISHED));
+            remove(member);
+        });
+    }
+
+    private void end(SimulatedMember member) {
+        members.remove(member);
+        operator.forget(member);
+        member.stopAttempts(attempt -> true);
+        wake();
+    }
+
+    private void remove(SimulatedMember member) {
+        records.remove(member.id);
+        members.forEach(
+                other -> other.stopAttempts(attempt -> attempt.callerNode().equals(member.id)));
+        updateViews();
+    }
+
+    private @Nullable SimulatedMember find(Node node) {
+        for (SimulatedMember member : members) {
+            if (member.id.equals(node.id())) {
+                return member;
+            }
+        }
+        return null;
+    }
+
+    boolean isReachable(Node node) {
+        return find(node) != null;
+    }
+
+    List<HaReport.DepartureInfo> departures() {
+        return List.copyOf(vanished);
+    }
+
+    // --- the coordination store
+
+    void write(Node record) {
+        if (storeDownSince == null) {
+            writes += record.state() == NodeState.UP && !standalone ? 1 : 0;
+            store(record);
+        }
+    }
+
+    private void store(Node record) {
+        after(RECORD_DELAY, () -> {
+            if (isReachable(record)) {
+                records.put(record.id(), record);
+                updateViews();
+            }
+        });
+    }
+
+    void restoreStore() {
+        storeDownSince = null;
+        members.forEach(member -> write(member.view().self()));
+    }
+
+    private void updateViews() {
+        wake();
+        List<Node> all = List.copyOf(records.values());
+        members.forEach(member -> member.read(all, master));
+    }
+
+    CoordinationStatus coordinationStatus() {
+        return new CoordinationStatus(
+                storeDownSince == null ? Connectivity.CONNECTED : Connectivity.LOST,
+                storeDownSince == null ? START : storeDownSince,
+                "zk:2181",
+                Duration.ofNanos(SESSION_TIMEOUT),
+                null);
+    }
+
+    boolean isMaster(SimulatedMember member) {
+        return storeDownSince == null && master != null && master.nodeId().equals(member.id);
+    }
+
+    /** Ends a mastership in one tick, and elects the successor in the next. */
+    private void elect() {
+        if (storeDownSince != null) {
+            return;
+        }
+        if (master == null) {
+            records.values().stream()
+                    .filter(node -> node.mayBecomeMaster() && isReachable(node))
+                    .min(Comparator.comparing(node -> node.marks().avoidsMastership()))
+                    .ifPresent(node -> {
+                        master = new Master(node.id(), node.incarnation(), ++epoch, instant(), "elected");
+                        operator.onElection();
+                        updateViews();
+                    });
+            return;
+        }
+        Node record = records.get(master.nodeId());
+        if (record == null || !record.mayBecomeMaster() || record.marks().handOver() != null) {
+            master = null;
+            members.forEach(member ->
+                    member.stopAttempts(attempt -> attempt.task().placement().role() == Role.MASTER));
+            updateViews();
+        }
+    }
+
+    // --- work
+
+    Run onStart(SimulatedMember member, Attempt attempt, Run usual) {
+        operator.onStart(member, attempt);
+        return fault.apply(member, attempt, usual);
+    }
+
+    /** Calls or submits the task on any member that is up. */
+    void call(TaskDefinition task, Run run) {
+        if (task.isStored()) {
+            claim(task, "stored-" + ++storedTasks, 1, run);
+            return;
+        }
+        List<SimulatedMember> callers = members.stream()
+                .filter(member -> member.isUp() && member.view().isJoined())
+                .toList();
+        if (!callers.isEmpty()) {
+            SimulatedMember caller = callers.get(random.nextInt(callers.size()));
+            caller.dispatcher
+                    .call(task, (node, attempt) -> send(caller, node, attempt, run))
+                    .thenAccept(succeeded -> {
+                        if (!succeeded && members.contains(caller)) {
+                            operator.onFailedCall(task);
+                        }
+                    });
+        }
+    }
+
+    private CompletableFuture<Outcome> send(SimulatedMember caller, Node node, Attempt attempt, Run run) {
+        SimulatedMember target = find(node);
+        if (!members.contains(caller)) {
+            return CompletableFuture.completedFuture(new Outcome.Cancelled());
+        }
+        return target == null
+                ? CompletableFuture.completedFuture(new Outcome.NotSent("no link"))
+                : target.execute(attempt, run).copy();
+    }
+
+    private void claim(TaskDefinition task, String id, int number, Run run) {
+        List<SimulatedMember> pollers = new ArrayList<>(members);
+        Collections.shuffle(pollers, random);
+        for (SimulatedMember member : pollers) {
+            if (member.isUp() && member.hasFreeSlot(task) && mayClaim(member, task)) {
+                Attempt attempt =
+                        Attempt.ofRun(task, id, number, Partition.CLUSTER, 0, now(), member.id, "", Trace.NONE);
+                member.execute(attempt, run).thenAccept(outcome -> {
+                    if (!(outcome instanceof Outcome.Succeeded)) {
+                        retry(attempt, run);
+                    }
+                });
+                return;
+            }
+        }
+        after(SECOND, () -> claim(task, id, number, run));
+    }
+
+    private static boolean mayClaim(SimulatedMember member, TaskDefinition task) {
+        Node self = member.view().self();
+        Verdict verdict = member.node.verdict;
+        Verdict.Answer answer =
+                verdict.ask(self, task, member.view().members().stream().filter(Node::canReceiveTasks));
+        if (answer == Verdict.Answer.TRIAL) {
+            verdict.startTrial(self, task);
+        }
+        return answer != Verdict.Answer.YIELD;
+    }
+
+    /** Has the default pauses of {@code RetryPolicy}, whose jitter cannot be seeded. */
+    private void retry(Attempt failed, Run run) {
+        TaskDefinition task = failed.task();
+        if (failed.number() >= task.retry().maxAttempts()) {
+            failedTasks.putIfAbsent(task.name(), new TaskFailures(task.name(), 1, instant(), "an error", null, true));
+            return;
+        }
+        double seconds = Math.min(Math.pow(2, failed.number() - 1.0), 600) * random.nextDouble(0.8, 1.2);
+        after((long) (seconds * SECOND), () -> claim(task, failed.taskId(), failed.number() + 1, run));
+    }
+
+    @Nullable
+    DurableStatus durableStatus() {
+        return DurableStatus.withoutStore(List.of(), List.copyOf(failedTasks.values()), List.of());
+    }
+}
