@@ -15,4 +15,14 @@ public record Lease(String worker, String nodeId) {
         worker = OneLine.of(worker);
         nodeId = OneLine.of(nodeId);
     }
+
+    /** Returns the id of a worker. A process registers a new worker each time that it has lost its lease. */
+    public static String workerId(String incarnation, long registration) {
+        return incarnation + "." + registration;
+    }
+
+    /** Returns whether the worker belongs to the process with this incarnation. */
+    public boolean belongsTo(String incarnation) {
+        return worker.startsWith(incarnation + ".");
+    }
 }

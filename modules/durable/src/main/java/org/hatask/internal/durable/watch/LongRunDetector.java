@@ -10,19 +10,23 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.hatask.TaskState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Finds durable tasks and scheduled runs that take unusually long. These runs have no default timeout, so a hanging run would otherwise go
  * unnoticed. Every node checks the runs of the whole cluster. Each check reads the next page of running tasks, and the long runs that were
- * found before. A run that keeps storing progress or steps is not long, unless its task has {@code slowAfter}.
+ * found before. A run that keeps storing progress or steps is not long, unless its task has {@code slowAfter}. Nor is a
+ * run whose process has no valid lease: the task only waits for its recovery.
  *
  * <p>One thread calls {@link #check}; any thread may read the result.
  */
@@ -73,13 +77,15 @@ public final class LongRunDetector {
         List<LongRun> runs = new ArrayList<>();
         List<String> withoutSlowAfter = new ArrayList<>();
         Map<String, List<TaskRecord>> historyByName = new HashMap<>();
+        Supplier<Set<String>> liveProcesses =
+                SingletonSupplier.of(() -> store.workers().liveNodes().keySet());
         for (TaskRecord run : readNextRuns()) {
             registry.find(run.task()).ifPresent(task -> {
                 boolean isBelowMinimum = run.startedAt().plus(MIN_THRESHOLD).isAfter(now);
                 Duration expected = isBelowMinimum
                         ? threshold(task, List.of(), List.of())
                         : threshold(task, history(run, historyByName), earlierRuns.apply(run));
-                if (run.startedAt().plus(expected).isBefore(now)) {
+                if (run.startedAt().plus(expected).isBefore(now) && isRunBy(liveProcesses.get(), run)) {
                     runs.add(new LongRun(
                             run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
                     if (task.stored().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
@@ -91,6 +97,11 @@ public final class LongRunDetector {
         Set<String> advancing = store.journal().changedAfter(withoutSlowAfter, now.minus(Standstill.PATIENCE));
         runs.removeIf(run -> advancing.contains(run.id()));
         longRuns = oldestOfEachTask(runs);
+    }
+
+    private static boolean isRunBy(Set<String> incarnations, TaskRecord run) {
+        Lease lease = run.lease();
+        return lease != null && incarnations.stream().anyMatch(lease::belongsTo);
     }
 
     /** Returns the records that hold the recent attempts of the same task. */

@@ -5,6 +5,7 @@ import java.util.function.LongSupplier;
 import org.hatask.StoreUnavailableException;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.durable.model.EndedWorker;
+import org.hatask.internal.durable.model.Lease;
 import org.hatask.internal.durable.model.RenewalResult;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.supervision.GuardedScheduler;
@@ -98,7 +99,7 @@ public final class WorkerLease {
             Renewal before = lastRenewal;
             boolean wasHeld = before != null && renewAfter(before);
             if (lastRenewal == null) {
-                register(node.incarnation() + "." + ++registrations);
+                register(Lease.workerId(node.incarnation(), ++registrations));
             }
             ticksUntilRenewal = TICKS_PER_RENEWAL;
             storeMonitor.onResponse();

@@ -21,6 +21,7 @@ import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -48,6 +49,11 @@ class LongRunDetectorTest {
             store,
             new TaskRegistry(List.of(Tasks.of(Jobs.class, "export"), Tasks.of(Jobs.class, "mail"))),
             run -> run.id().equals("monthly") ? List.of(Duration.ofSeconds(20)) : List.of());
+
+    @BeforeEach
+    void registerWorker() {
+        store.workers().register("w.1", "n2", "w", Duration.ofDays(1));
+    }
 
     private void submitAndStart(String task, String id) {
         store.submit(List.of(TaskRecord.submitted(id, task, "[]", now, "n1", null, Duration.ZERO, null, 1)));
@@ -84,6 +90,15 @@ class LongRunDetectorTest {
 
         assertThat(foundAfter(2)).containsExactly("a on n2");
         succeedAfter(0, "a");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
+    void theTaskOfACrashedProcessIsNoLongRunWhileItWaitsForItsRecovery() {
+        submitAndStart("bean.export", "a");
+        now = now.plus(Duration.ofDays(2));
+        store.workers().register("restarted.1", "n2", "restarted", Duration.ofDays(1));
+
         assertThat(foundAfter(0)).isEmpty();
     }
 
