@@ -112,8 +112,13 @@ public final class RecentEvents implements ClusterListener {
     }
 
     private void recordDeparture(Node node, ClusterView before, ClusterView after) {
+        boolean hasOwnId = node.id().equals(after.self().id());
+        if (hasOwnId && !node.isSameProcessAs(after.self())) {
+            add(HaReport.EventKind.LEFT, node.id(), "was restarted, and its former process has left");
+            return;
+        }
         HaReport.Departure how = departure(node, before);
-        if (how == HaReport.Departure.VANISHED && !node.isSameProcessAs(after.self())) {
+        if (how == HaReport.Departure.VANISHED && !hasOwnId) {
             log.warn(
                     "Node {} left the cluster unexpectedly. Other nodes take over its work. Check the end of its log",
                     node.id());
@@ -126,8 +131,8 @@ public final class RecentEvents implements ClusterListener {
                     case VANISHED -> "left the cluster unexpectedly";
                     case UNKNOWN -> "left";
                 });
-        // After a quick restart, a new incarnation with the same id is already a member.
-        if (after.member(node.id()).isEmpty()) {
+        // After a quick restart, a new incarnation with the same id is already a member. This node is not missing either.
+        if (!hasOwnId && after.member(node.id()).isEmpty()) {
             departures.onLeft(node, how, unreachableSince.get(node.incarnation()), clock.instant());
         }
     }

@@ -102,6 +102,16 @@ class RecentEventsTest {
     }
 
     @Test
+    void aRestartedNodeDoesNotMissItsFormerProcess() {
+        members(node("n1", "former"), n2);
+        cluster.setMaster(new Master("n1", "former", 1, NOON, "first master"));
+        members(n2);
+
+        assertThat(events.departed()).isEmpty();
+        assertThat(recorded()).last().isEqualTo("LEFT n1 was restarted, and its former process has left");
+    }
+
+    @Test
     void aNodeThatWasReachedAgainBeforeItLeftHasNotVanished() {
         health(n2, Status.UP, Status.UNREACHABLE, "connection refused");
         health(n2, Status.UNREACHABLE, Status.UP, "the node has no known fault");
