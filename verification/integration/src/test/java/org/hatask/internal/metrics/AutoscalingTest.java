@@ -25,6 +25,7 @@ import org.hatask.HaTasks;
 import org.hatask.Limit;
 import org.hatask.Role;
 import org.hatask.TaskKey;
+import org.hatask.integration.Operator;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
@@ -170,6 +171,9 @@ class AutoscalingTest {
     @ValueSource(strings = {"plain", "tenants", "ordered"})
     void waitingTasksWakeTheFirstPodAndAddPodsWhileTheSlotsAreFull(String task) {
         scaleTo(0);
+        await().untilAsserted(() -> assertThat(
+                        Operator.read(nodes.node("web"), "status").toString())
+                .contains("\"level\":\"OK\"", "Workers are missing"));
         submit(task, 40, 10);
         awaitUnfinished(40);
         awaitDesiredPods(1);

@@ -26,6 +26,7 @@ import org.hatask.internal.actuator.status.BlockingMasterTask;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.actuator.status.StatusEvaluator;
 import org.hatask.internal.actuator.status.StatusInput;
+import org.hatask.internal.actuator.status.WorkerDemand;
 import org.hatask.internal.balance.MissingLinks;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterState;
@@ -37,7 +38,9 @@ import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
+import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.dispatch.TaskStatistics;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.VisibleMark;
@@ -227,6 +230,7 @@ public final class HaReporter {
                 componentsByNode,
                 roles(task -> !task.isStored()),
                 roles(TaskDefinition::isStored),
+                demand(view),
                 missingLabels(view),
                 MissingLinks.findBlockedCalls(view, engine.tasks().all()),
                 durable.get(),
@@ -243,6 +247,24 @@ public final class HaReporter {
                         .noneMatch(node -> !node.schedulingOff() && node.mayHaveTask(task.name())))
                 .map(TaskDefinition::name)
                 .toList();
+    }
+
+    private WorkerDemand demand(ClusterView view) {
+        List<TaskDefinition> tasks = engine.tasks().all().stream()
+                .filter(task -> task.placement().role() != Role.ALL)
+                .toList();
+        Map<String, TaskStatistics.Totals> totals = engine.dispatcher().totals();
+        boolean hasWaitingCalls = false;
+        Map<String, Long> failedCalls = new HashMap<>();
+        for (TaskDefinition task : tasks) {
+            if (!task.isDurable()
+                    && RoleRouter.candidates(view, task, Partition.CLUSTER).isEmpty()) {
+                TaskStatistics.Totals calls = totals.get(task.name());
+                failedCalls.put(task.name(), calls == null ? 0 : calls.failed());
+                hasWaitingCalls |= calls != null && engine.dispatcher().waitingCalls(task) > 0;
+            }
+        }
+        return new WorkerDemand(tasks.stream().anyMatch(TaskDefinition::hasSchedule), hasWaitingCalls, failedCalls);
     }
 
     private MissingLabels missingLabels(ClusterView view) {

@@ -91,7 +91,8 @@ public record HaReport(
      * @param since the start of the current level; null if the level is OK
      * @param summary a sentence that lists which tasks can run
      * @param canRun whether tasks can run, for each category that the application has. A node that starts or stops leaves out
-     *     the categories that seem unable to run for a reason outside the node
+     *     the categories that seem unable to run for a reason outside the node. A cluster that may scale to zero counts a category
+     *     without a worker as able to run, until work has waited for two minutes
      * @param concerns the concerns, most severe first, except that an unreachable coordination store precedes its effects
      */
     public record ClusterStatus(

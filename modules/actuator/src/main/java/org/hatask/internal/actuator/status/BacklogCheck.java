@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
+import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.durable.model.TaskCounts;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.watch.DurableStatus;
@@ -65,7 +66,9 @@ final class BacklogCheck implements Check {
                 case OVERDUE_SLOTS -> "Take a thread dump, and end the wait of these attempts or restart their node";
                 case UNKNOWN -> CHECK_LOGS;
             };
+            boolean lacksOnlyANode = tasks.cause() == Standstill.Cause.NO_NODE && failure == null;
             found.add(stalled(standstill, null, text, first.waitingSince(), remedy)
+                    .causedBy(lacksOnlyANode ? Cause.NO_WORKER : Cause.GENERAL)
                     .about(Subject.ofTask(first.task(), null)));
         }
     }

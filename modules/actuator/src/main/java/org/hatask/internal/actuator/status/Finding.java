@@ -40,6 +40,8 @@ public record Finding(
         /** No node has the role of durable or scheduled tasks. */
         STORED_ROLE,
         MISSING_LABEL,
+        /** No available node may run the work. */
+        NO_WORKER,
         /** Only the direct calls of this node cannot reach the node. */
         OWN_CALLS,
         STOPPING,
@@ -99,6 +101,11 @@ public record Finding(
         return new Finding(runbook, cause, name, severity, node, subject, text, since, remedy, blocks);
     }
 
+    /** Returns the finding as one that needs no action and blocks nothing. */
+    Finding asInfo() {
+        return new Finding(runbook, cause, name, Severity.INFO, node, subject, text, since, null, Set.of());
+    }
+
     Finding startedAt(Instant since) {
         return new Finding(runbook, cause, name, severity, node, subject, text, since, remedy, blocks);
     }
@@ -150,7 +157,8 @@ public record Finding(
         return runbook.has(Runbook.Trait.FROM_STORES)
                 && switch (runbook) {
                     case NO_MASTER -> node == null; // A master that is named may be unreachable only from this node.
-                    case NO_NODE_FOR_TASKS -> cause != Cause.GENERAL; // Direct calls need the links of this node.
+                    // Direct calls need the links of this node, and only this node knows whether its calls fail.
+                    case NO_NODE_FOR_TASKS -> cause != Cause.GENERAL && cause != Cause.NO_WORKER;
                     case LONG_RUN ->
                         subject != null && subject.taskId() != null; // Other runs are not in the task store.
                     default -> true;

@@ -34,6 +34,19 @@ final class MasterCheck implements Check {
         return found;
     }
 
+    /**
+     * Returns whether the finding is a short election in an application that needs no master. Such an election can take a session
+     * timeout to remove the former master, and some more time to choose the next one.
+     */
+    static boolean isHarmlessElection(Finding finding, StatusInput input) {
+        Instant since = finding.since();
+        return finding.runbook() == Runbook.NO_MASTER
+                && input.electsMaster()
+                && !input.needsMaster()
+                && since != null
+                && !input.isLongerThanAnElection(since.plus(input.coordination().sessionTimeout()));
+    }
+
     /** Returns why MASTER tasks cannot run, or null if they can. */
     private static @Nullable Finding masterProblem(StatusInput input) {
         HaReport.MasterInfo master = input.master();

@@ -27,14 +27,17 @@ public final class StatusEvaluator {
             new ComponentCheck(),
             new SetupCheck());
 
+    private final MissingWorkers missingWorkers = new MissingWorkers();
     private Map<String, Instant> firstSeenTimes = Map.of();
 
     public Status evaluate(StatusInput input) {
-        List<Finding> findings = CHECKS.stream()
-                .flatMap(check -> check.run(input).stream())
+        List<Finding> checked =
+                CHECKS.stream().flatMap(check -> check.run(input).stream()).toList();
+        List<Finding> findings = addStartTimes(missingWorkers.combine(checked, input), input.now()).stream()
+                .map(finding -> MasterCheck.isHarmlessElection(finding, input) ? finding.asInfo() : finding)
                 .sorted(Comparator.comparing(StatusEvaluator::rank).reversed())
                 .toList();
-        Status status = new Status(input.categories(), addStartTimes(findings, input.now()), input.phase(), input.diagnosis());
+        Status status = new Status(input.categories(), findings, input.phase(), input.diagnosis());
         return status.isComplete() ? status : status.ownPart(input.self().id());
     }
 

@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param components the {@code @MasterOnly} beans by node id. Their state is unknown on the nodes that were not polled
  * @param roles the roles of the application's tasks, excluding durable and scheduled tasks
  * @param storedRoles the roles of the application's durable and scheduled tasks
+ * @param demand what this node needs from the nodes that accept tasks
  * @param missingLabels the labels for lack of which no node can execute a task or become master of a group
  * @param blockedCalls the direct calls that this node cannot make for lack of links
  * @param durable the status of durable tasks, or null if the application has none
@@ -64,6 +65,7 @@ public record StatusInput(
         Map<String, List<NodeStatistics.ComponentOnNode>> components,
         Set<Role> roles,
         Set<Role> storedRoles,
+        WorkerDemand demand,
         MissingLabels missingLabels,
         MissingLinks.@Nullable BlockedCalls blockedCalls,
         @Nullable DurableStatus durable,
@@ -152,6 +154,37 @@ public record StatusInput(
      */
     boolean isLongerThanAnElection(Instant since) {
         return since.isBefore(now.minus(coordination.sessionTimeout()));
+    }
+
+    /** Returns whether the application has {@code MASTER} tasks, groups or {@code @MasterOnly} beans. */
+    boolean needsMaster() {
+        return roles.contains(Role.MASTER) || storedRoles.contains(Role.MASTER) || !groups.isEmpty() || hasComponents();
+    }
+
+    /** Returns whether an available member may become master. */
+    boolean hasCandidate() {
+        return members.stream().anyMatch(node -> node.masterEligible() && isAvailable(node));
+    }
+
+    /**
+     * Returns whether a lack of workers may be intended: some members only call tasks, no member is unreachable, and no work needs a
+     * worker all the time.
+     */
+    boolean mayScaleToZero() {
+        return electsMaster()
+                && members.stream().anyMatch(node -> !node.acceptsTasks())
+                && members.stream().noneMatch(node -> node.acceptsTasks() && isUnreachable(node))
+                && !demand.hasSchedules()
+                && !hasComponents();
+    }
+
+    /** Returns whether the nodes can replace a master without an operator. */
+    boolean electsMaster() {
+        return isConnected() && !manualElection;
+    }
+
+    private boolean hasComponents() {
+        return components.values().stream().anyMatch(ofNode -> !ofNode.isEmpty());
     }
 
     boolean hasNodeForCalls(Role role) {

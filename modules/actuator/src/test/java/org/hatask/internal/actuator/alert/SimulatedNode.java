@@ -23,6 +23,7 @@ import org.hatask.internal.actuator.status.BlockingMasterTask;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.actuator.status.StatusEvaluator;
 import org.hatask.internal.actuator.status.StatusInput;
+import org.hatask.internal.actuator.status.WorkerDemand;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.MissingLabels;
@@ -217,6 +218,7 @@ final class SimulatedNode implements HealthListener {
                 Map.of(),
                 roles(false),
                 roles(true),
+                WorkerDemand.NONE,
                 MissingLabels.NONE,
                 null,
                 cluster.durableStatus(),

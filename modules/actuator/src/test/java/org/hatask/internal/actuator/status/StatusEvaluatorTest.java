@@ -28,6 +28,7 @@ import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.durable.model.CleanupBlocker;
+import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.watch.DurableStatus;
 import org.hatask.internal.durable.watch.Standstill;
@@ -82,7 +83,9 @@ class StatusEvaluatorTest {
     private Map<String, WorkReport> work = Map.of();
     private Diagnosis diagnosis = Diagnosis.NONE;
     private MissingLabels missingLabels = MissingLabels.NONE;
+    private Set<Role> roles = Set.of(Role.MASTER, Role.ANY);
     private Set<Role> storedRoles = Set.of();
+    private WorkerDemand demand = WorkerDemand.NONE;
     private Map<String, List<NodeStatistics.ComponentOnNode>> components = Map.of();
 
     private HaReport.ClusterStatus evaluate(HaReport.MemberInfo... members) {
@@ -109,8 +112,9 @@ class StatusEvaluatorTest {
                 work,
                 diagnosis,
                 components,
-                Set.of(Role.MASTER, Role.ANY),
+                roles,
                 storedRoles,
+                demand,
                 missingLabels,
                 null,
                 durable,
@@ -136,8 +140,8 @@ class StatusEvaluatorTest {
                 state,
                 drained,
                 health,
-                true,
-                true,
+                !id.equals("web"),
+                !id.equals("web"),
                 NodeLinks.BOTH,
                 null,
                 1,
@@ -268,6 +272,122 @@ class StatusEvaluatorTest {
         operated = true;
         assertThat(evaluate(member("n1", "a", "UP", HEALTHY)).concerns().get(0).remedy())
                 .isEqualTo("Promote a node");
+    }
+
+    @Test
+    void aShortElectionIsNoOutageUnlessTheApplicationNeedsAMaster() {
+        roles = Set.of(Role.ANY);
+        storedRoles = Set.of(Role.ANY);
+        now = NOON.plusSeconds(7);
+        HaReport.MemberInfo n1 = member("n1", "a", "UP", HEALTHY);
+        master = new HaReport.MasterInfo("n2", "b", 4, NOON, "election");
+        HaReport.ClusterStatus masterHasDied = evaluate(n1, member("n2", "b", "UP", LOST));
+        HaReport.ClusterStatus masterHasLeft = evaluate(n1);
+        master = null;
+        masterless = new HaReport.Masterless(now, "n2", 4L);
+
+        assertThat(List.of(masterHasDied, masterHasLeft, evaluate(n1))).allSatisfy(status -> {
+            assertThat(status.level()).isEqualTo(StatusLevel.OK);
+            assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, true);
+        });
+
+        components = Map.of("n1", feed("STANDBY", null));
+        assertThat(evaluate(n1).level()).isEqualTo(StatusLevel.OUTAGE);
+        components = Map.of();
+        now = now.plusSeconds(13);
+        assertThat(evaluate(n1).level()).isEqualTo(StatusLevel.OUTAGE);
+    }
+
+    private HaReport.MemberInfo scaleToZero() {
+        master = null;
+        masterless = new HaReport.Masterless(NOON, "n1", 3L);
+        storedRoles = Set.of(Role.ANY, Role.WORKER);
+        groups = List.of(group("imports", 1, 1, 30));
+        return member("web", "w", "UP", HEALTHY);
+    }
+
+    private StatusLevel levelAfter(int seconds, HaReport.MemberInfo... members) {
+        now = now.plusSeconds(seconds);
+        return evaluate(members).level();
+    }
+
+    @Test
+    void missingWorkersOnlyInformWhileNoWorkNeedsThem() {
+        HaReport.MemberInfo web = scaleToZero();
+        HaReport.ClusterStatus status = evaluate(web);
+
+        assertThat(status.concerns()).map(HaReport.Concern::severity).containsExactly(Severity.INFO);
+        assertThat(status.canRun()).doesNotContainValue(false);
+        assertThat(levelAfter(3600, web)).isEqualTo(StatusLevel.OK);
+
+        demand = new WorkerDemand(true, false, Map.of());
+        assertThat(evaluate(web).level()).as("with a schedule").isEqualTo(StatusLevel.OUTAGE);
+        demand = WorkerDemand.NONE;
+        components = Map.of("web", feed("STANDBY", null));
+        assertThat(evaluate(web).level()).as("with a component").isEqualTo(StatusLevel.OUTAGE);
+        components = Map.of();
+
+        master = new HaReport.MasterInfo("n1", "a", 4, now, "election");
+        masterless = null;
+        groups = List.of();
+        roles = Set.of(Role.WORKER);
+        assertThat(levelAfter(0, web, member("n1", "a", "UP", HEALTHY)))
+                .as("the last worker is the master")
+                .isEqualTo(StatusLevel.OK);
+    }
+
+    @Test
+    void missingWorkersAreOneOutageWhenAStoredTaskHasWaitedForTwoMinutes() {
+        HaReport.MemberInfo web = scaleToZero();
+        evaluate(web);
+        now = now.plusSeconds(3600);
+        TaskRecord due = TaskRecord.submitted("1", "mail", "[]", now, "web", null, Duration.ZERO, null, 1);
+        durable = new DurableStatus(
+                null,
+                null,
+                Map.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                List.of(),
+                0,
+                0,
+                null,
+                List.of(),
+                new Standstill(
+                        List.of(new Standstill.StalledTasks(1, due, Standstill.Cause.NO_NODE)),
+                        true,
+                        null,
+                        null,
+                        List.of()),
+                List.of(),
+                List.of(),
+                null);
+
+        assertThat(levelAfter(119, web)).isEqualTo(StatusLevel.OK);
+        assertThat(levelAfter(1, web)).isEqualTo(StatusLevel.OUTAGE);
+        assertThat(evaluate(web).canRun()).doesNotContainValue(true);
+        assertThat(evaluate(web).concerns())
+                .singleElement()
+                .satisfies(concern -> assertThat(concern.text()).contains("workers are missing", "mail"));
+    }
+
+    @Test
+    void missingWorkersAreAnOutageWhenCallsHaveKeptFailingForTwoMinutes() {
+        HaReport.MemberInfo web = scaleToZero();
+        demand = new WorkerDemand(false, false, Map.of("price", 7L));
+        evaluate(web);
+        demand = new WorkerDemand(false, false, Map.of("price", 8L));
+        evaluate(web);
+        assertThat(levelAfter(200, web)).as("one failed call").isEqualTo(StatusLevel.OK);
+        now = now.plusSeconds(3600);
+
+        for (long failed = 9; failed <= 13; failed++) {
+            demand = new WorkerDemand(false, false, Map.of("price", failed));
+            assertThat(levelAfter(30, web)).isEqualTo(failed < 13 ? StatusLevel.OK : StatusLevel.OUTAGE);
+        }
+        assertThat(levelAfter(301, web)).as("the calls have ended").isEqualTo(StatusLevel.OK);
     }
 
     private static HaReport.GroupInfo group(String name, int partitions, int masterless, int forSeconds) {
