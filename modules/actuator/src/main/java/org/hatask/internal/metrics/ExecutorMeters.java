@@ -1,15 +1,15 @@
 package org.hatask.internal.metrics;
 
-import org.hatask.internal.node.MarkPublisher;
-import org.hatask.internal.cluster.Diagnosis;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.node.Engine;
+import org.hatask.internal.node.MarkPublisher;
 
 /**
  * Meters for this node's running, queued and stuck attempts, and for its retry budget. An attempt is one try to execute

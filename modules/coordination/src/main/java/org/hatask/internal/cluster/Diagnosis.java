@@ -1,8 +1,8 @@
 package org.hatask.internal.cluster;
 
-import org.hatask.internal.text.OneLine;
 import java.util.List;
 import java.util.Objects;
+import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -108,7 +108,8 @@ public record Diagnosis(List<Account> accounts) {
 
     /** Returns whether the task itself has points, so that it may be or become a concern. */
     public boolean suspects(String task) {
-        return accounts.stream().anyMatch(account -> account.owner().equals(Owner.ofTask(task)) && account.points() > 0);
+        return accounts.stream()
+                .anyMatch(account -> account.owner().equals(Owner.ofTask(task)) && account.points() > 0);
     }
 
     /** Returns the table as it is published. */

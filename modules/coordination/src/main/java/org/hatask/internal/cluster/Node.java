@@ -1,9 +1,9 @@
 package org.hatask.internal.cluster;
 
-import java.util.Comparator;
 import java.net.URI;
 import java.time.Instant;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;

@@ -157,7 +157,8 @@ public final class DiagnosisRounds {
                     && !(owner.equals(allTasks) && task.placement().hasChoiceOfNodes())) {
                 continue;
             }
-            // The points of another node can last for ever, for example if it is drained, and must cause no writes here.
+            // The points of another node can last for ever, for example if it is drained, and must cause no writes
+            // here.
             boolean isAffected = owner.node() == null || owner.is(self);
             if ((hasCalls && (account.waitingFailures() > 0 || (isAffected && account.points() > 0)))
                     || (isAffected && account.hasConcern() && counts.failedRetries() > 0)) {
@@ -191,7 +192,9 @@ public final class DiagnosisRounds {
     }
 
     private static String subject(Account account) {
-        return account.owner().node() == null ? "A task" : "Node " + account.owner().node();
+        return account.owner().node() == null
+                ? "A task"
+                : "Node " + account.owner().node();
     }
 
     /** Returns the table that this node shows. */

@@ -74,7 +74,9 @@ final class DiagnosisRules {
     /** @param counts by task name and incarnation */
     static Diagnosis next(Diagnosis last, Map<String, Map<String, Counts>> counts, List<Node> members) {
         DiagnosisRules rules = new DiagnosisRules(members);
-        last.accounts().stream().filter(rules::stillApplies).forEach(account -> rules.accounts.put(account.owner(), account));
+        last.accounts().stream()
+                .filter(rules::stillApplies)
+                .forEach(account -> rules.accounts.put(account.owner(), account));
         members.stream().filter(rules::hasOneAccount).forEach(rules::mergeAccounts);
         Set<String> tasks = new TreeSet<>(counts.keySet());
         rules.accounts.keySet().forEach(owner -> tasks.add(owner.task()));
@@ -90,7 +92,8 @@ final class DiagnosisRules {
     /** A restarted node inherits no points, and a task that a release has removed cannot recover. */
     private boolean stillApplies(Account account) {
         Owner owner = account.owner();
-        return members.stream().anyMatch(node -> owner.node() == null ? node.mayHaveTask(owner.task()) : owner.is(node));
+        return members.stream()
+                .anyMatch(node -> owner.node() == null ? node.mayHaveTask(owner.task()) : owner.is(node));
     }
 
     /** A node that is marked for all tasks shares its few trials among them, so that no account of one task would reach the threshold. */
@@ -110,7 +113,14 @@ final class DiagnosisRules {
                 accounts.put(
                         part.owner(),
                         new Account(
-                                part.owner(), State.SUSPECT, 0, part.waitingFailures(), false, 0, part.how(), List.of()));
+                                part.owner(),
+                                State.SUSPECT,
+                                0,
+                                part.waitingFailures(),
+                                false,
+                                0,
+                                part.how(),
+                                List.of()));
             }
         }
     }
@@ -120,7 +130,8 @@ final class DiagnosisRules {
         int stuckNodes = 0;
         for (Node node : members) {
             Counts counts = byIncarnation.get(node.incarnation());
-            if (counts == null || (!counts.sole() && account(pointsOwner(node, task)).hasConcern())) {
+            if (counts == null
+                    || (!counts.sole() && account(pointsOwner(node, task)).hasConcern())) {
                 continue;
             }
             sum.successes += counts.successes();
@@ -193,10 +204,12 @@ final class DiagnosisRules {
 
     private Account add(Account last, Evidence round) {
         int threshold = last.owner().node() == null ? TASK_THRESHOLD : NODE_THRESHOLD;
-        double change = scale(round.successes, round.failures) * (round.failures - POINTS_PER_SUCCESS * round.successes);
+        double change =
+                scale(round.successes, round.failures) * (round.failures - POINTS_PER_SUCCESS * round.successes);
         boolean falling = round.successes + round.failures == 0 ? last.falling() : change < 0;
         int rounds = round.how != null && last.state() != State.RECOVERED ? 0 : last.rounds() + 1;
-        double points = falling && rounds >= QUIET_ROUNDS ? 0 : Math.max(0, Math.min(last.points() + change, threshold));
+        double points =
+                falling && rounds >= QUIET_ROUNDS ? 0 : Math.max(0, Math.min(last.points() + change, threshold));
         State state = switch (last.state()) {
             case FAILING, DORMANT -> {
                 if (points == 0) {

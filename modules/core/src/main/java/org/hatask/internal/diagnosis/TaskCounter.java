@@ -186,7 +186,8 @@ public final class TaskCounter {
         }
         roundStart = now;
         Map<String, List<StartedAttempt>> runningByTask = running.stream()
-                .collect(Collectors.groupingBy(started -> started.attempt().task().name()));
+                .collect(Collectors.groupingBy(
+                        started -> started.attempt().task().name()));
         Map<TaskDefinition, Counts> counts = new HashMap<>();
         tallies.forEach((name, tally) -> {
             List<StartedAttempt> ofTask = runningByTask.getOrDefault(name, List.of());

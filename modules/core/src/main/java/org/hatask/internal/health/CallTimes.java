@@ -1,7 +1,7 @@
 package org.hatask.internal.health;
 
-import org.jspecify.annotations.Nullable;
 import java.time.Duration;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the mean time of this node's recent calls of one task to one node. A finished call counts for between a half and a whole
@@ -70,7 +70,8 @@ final class CallTimes {
 
     /** Returns whether a call has just timed out, or has timed out within the window and no call has succeeded since. */
     synchronized boolean timesOut(long now) {
-        return lastTimeoutAt != null && now - lastTimeoutAt < (timeouts > 0 ? 2 * periodNanos : FRESH_TIMEOUT.toNanos());
+        return lastTimeoutAt != null
+                && now - lastTimeoutAt < (timeouts > 0 ? 2 * periodNanos : FRESH_TIMEOUT.toNanos());
     }
 
     /** Returns for how long calls have been timing out without a success. */

@@ -10,8 +10,7 @@ import java.util.List;
  * @param overloaded the tasks whose calls wait for a thread on the node, although their runs are not slow
  * @param full the tasks without a free slot on the node
  */
-public record HealthReport(
-        String nodeId, String incarnation, List<String> overloaded, List<String> full) {
+public record HealthReport(String nodeId, String incarnation, List<String> overloaded, List<String> full) {
 
     public HealthReport {
         overloaded = List.copyOf(overloaded);

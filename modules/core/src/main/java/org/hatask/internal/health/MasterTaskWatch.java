@@ -132,7 +132,8 @@ public final class MasterTaskWatch {
                 String how = FailureStreak.describeTimeouts(attempt.timeout());
                 streak(task).add(how, true, FailureStreak.ranWholeTimeout(attempt.timeout(), tookNanos), now);
                 if (!task.isStored()) {
-                    timeouts.computeIfAbsent(task.name(), name -> new Timeouts()).add(attempt, now);
+                    timeouts.computeIfAbsent(task.name(), name -> new Timeouts())
+                            .add(attempt, now);
                 }
             }
         }
@@ -195,8 +196,8 @@ public final class MasterTaskWatch {
         Set<TaskDefinition> hanging =
                 late.stream().filter(this::hangs).map(OpenAttempt::task).collect(Collectors.toSet());
         if (late.stream().map(OpenAttempt::task).filter(hanging::contains).count() >= MANY) {
-            hanging.forEach(task ->
-                    blocking.putIfAbsent(task.name(), "has not returned for more than " + Durations.format(allowedTime(task))));
+            hanging.forEach(task -> blocking.putIfAbsent(
+                    task.name(), "has not returned for more than " + Durations.format(allowedTime(task))));
         }
         while (blocking.size() > MAX_TASKS) {
             blocking.pollLastEntry();

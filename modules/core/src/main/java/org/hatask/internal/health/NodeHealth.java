@@ -1,6 +1,5 @@
 package org.hatask.internal.health;
 
-import java.util.stream.Stream;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
 import java.time.Clock;
 import java.time.Duration;
@@ -17,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -333,7 +333,8 @@ public final class NodeHealth implements NodeHealthGate {
         private OptionalDouble bestOtherMean(long now) {
             return otherNodes()
                     .filter(other -> takesWork(other, attempt.task()))
-                    .mapToDouble(other -> breaker(other).times(attempt.task().name()).highMean(now))
+                    .mapToDouble(
+                            other -> breaker(other).times(attempt.task().name()).highMean(now))
                     .filter(mean -> !Double.isNaN(mean))
                     .min();
         }
@@ -352,7 +353,8 @@ public final class NodeHealth implements NodeHealthGate {
             return slotUse != null
                     && timeouts >= slotUse.slots()
                     && timingOutFor >= Math.max(SHORTEST_HANG.toNanos(), slowAfterNanos)
-                    && USUAL_CALLS_PER_HANG * bestOtherMean(now).orElse(Double.POSITIVE_INFINITY) < (double) timingOutFor;
+                    && USUAL_CALLS_PER_HANG * bestOtherMean(now).orElse(Double.POSITIVE_INFINITY)
+                            < (double) timingOutFor;
         }
 
         @Override

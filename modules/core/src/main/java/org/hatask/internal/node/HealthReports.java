@@ -32,20 +32,17 @@ record HealthReports(Executor eventExecutor, ClusterEvents events) implements He
     }
 
     /** Returns what each node, including this node, last reported about its own busy tasks. */
-    static List<HealthReport> latest(
-            Node self, TaskExecutor executor, List<LinkInfo> links) {
+    static List<HealthReport> latest(Node self, TaskExecutor executor, List<LinkInfo> links) {
         Map<String, LinkInfo> latest = new HashMap<>();
         for (LinkInfo link : links) {
             latest.merge(link.incarnation(), link, (a, b) -> a.reportedAt() > b.reportedAt() ? a : b);
         }
         List<HealthReport> reports = new ArrayList<>();
-        reports.add(new HealthReport(
-                self.id(), self.incarnation(), executor.overloadedTasks(), executor.fullTasks()));
+        reports.add(new HealthReport(self.id(), self.incarnation(), executor.overloadedTasks(), executor.fullTasks()));
         latest.forEach((incarnation, link) -> {
             NodeReport report = link.report();
             if (report != null) {
-                reports.add(new HealthReport(
-                        link.nodeId(), incarnation, report.overloaded(), report.full()));
+                reports.add(new HealthReport(link.nodeId(), incarnation, report.overloaded(), report.full()));
             }
         });
         return reports;

@@ -1,12 +1,5 @@
 package org.hatask.internal.node;
 
-import org.hatask.internal.execute.RunningAttempts;
-import org.hatask.internal.health.StuckTaskWatchdog;
-import org.hatask.internal.diagnosis.TaskCounter;
-import org.hatask.internal.diagnosis.DiagnosisRounds;
-import org.hatask.internal.cluster.WorkReport;
-import org.hatask.internal.cluster.Diagnosis;
-import org.hatask.internal.cluster.Coordination;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,12 +12,19 @@ import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
+import org.hatask.internal.cluster.Coordination;
+import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.diagnosis.DiagnosisRounds;
+import org.hatask.internal.diagnosis.TaskCounter;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.OwnMarks;
+import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.supervision.IdleSleep;
@@ -125,12 +125,12 @@ public final class MarkPublisher {
         String stuck = engine.watchdog().state().unfit();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
-                        view,
-                        engine.tasks().all(),
-                        engine.executor().attempts().openMasterAttempts(),
-                        fitness.isStarting(),
-                        stuck != null ? stuck : fitness.problem(now),
-                        now);
+                view,
+                engine.tasks().all(),
+                engine.executor().attempts().openMasterAttempts(),
+                fitness.isStarting(),
+                stuck != null ? stuck : fitness.problem(now),
+                now);
         engine.executor().drains().setHangingTasks(marks.tasksToHandOver());
         WorkReport work = ownWork;
         boolean hasChanged = !after.equals(before) || !work.equals(view.self().work());

@@ -1,6 +1,5 @@
 package org.hatask.internal.node;
 
-import org.hatask.internal.cluster.WorkReport;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URLEncoder;
@@ -20,6 +19,7 @@ import org.hatask.internal.cluster.NodeComponents;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -11,10 +11,10 @@ import org.hatask.Retry;
 import org.hatask.SnoozeException;
 import org.hatask.internal.cluster.WorkReport.Counts;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RunningAttempts.StartedAttempt;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -48,7 +48,8 @@ class TaskCounterTest {
     private final TaskCounter counter = new TaskCounter(now);
 
     private Attempt attempt(int number, long start) {
-        return new Attempt(task, "id", number, 0, start + task.direct().timeout().toNanos(), "n1");
+        return new Attempt(
+                task, "id", number, 0, start + task.direct().timeout().toNanos(), "n1");
     }
 
     private void fail(int number, Exception error) {

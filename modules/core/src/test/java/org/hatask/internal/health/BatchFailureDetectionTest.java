@@ -34,7 +34,9 @@ class BatchFailureDetectionTest {
         assertThat(fixture.status("n2")).as("10:00").isEqualTo(SICK);
         assertThat(fixture.reason("n2")).contains("bean.batch").contains("timeout");
         assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
-        assertThat(fixture.health.faultyNodes()).as("one call is no reason for an alert").isEmpty();
+        assertThat(fixture.health.faultyNodes())
+                .as("one call is no reason for an alert")
+                .isEmpty();
 
         fixture.advanceSeconds(61);
         assertThat(fixture.status("n2")).isEqualTo(PROBING);

@@ -2,12 +2,12 @@ package org.hatask.internal.health;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.List;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.hatask.Delivery;
 import org.hatask.HaTask;

@@ -86,8 +86,7 @@ class OnlineFailureDetectionTest {
     private void reportOverload(String... ids) {
         for (String id : ids) {
             fixture.reports.put(
-                    id,
-                    new HealthReport(id, fixture.node(id).incarnation(), List.of(QUOTE.name()), List.of()));
+                    id, new HealthReport(id, fixture.node(id).incarnation(), List.of(QUOTE.name()), List.of()));
         }
     }
 

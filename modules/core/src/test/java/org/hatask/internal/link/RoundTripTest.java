@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Test;
 @Extended
 class RoundTripTest {
 
-    private static final NodeReport REPORT =
-            new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), 0);
+    private static final NodeReport REPORT = new NodeReport(1, 0, 2, 3, 0, List.of(), List.of(), List.of(), 0);
 
     private final List<Duration> measured = new CopyOnWriteArrayList<>();
 

@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 import static org.hatask.integration.actuator.AlertsTest.FAILED;
 import static org.hatask.integration.actuator.AlertsTest.RESOLVED;
 
-import org.hatask.internal.node.ClusterParts;
 import java.time.Duration;
 import java.util.List;
 import org.hatask.HaCluster;
@@ -14,6 +13,7 @@ import org.hatask.integration.TasksInH2;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
 import org.hatask.integration.actuator.AlertsTest.Jobs;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.Proof;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;

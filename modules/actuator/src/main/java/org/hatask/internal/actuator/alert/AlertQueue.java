@@ -1,21 +1,21 @@
 package org.hatask.internal.actuator.alert;
 
-import org.jspecify.annotations.Nullable;
-import java.util.TreeMap;
-import java.util.Set;
-import java.util.Arrays;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.status.Finding;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
 import org.hatask.internal.cluster.Node;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which alerts this node sends, by comparing the status with the alerts that the chat has accepted. An alert that was not accepted
@@ -137,7 +137,8 @@ final class AlertQueue {
                 case NODE_UNREACHABLE -> member.isPresent();
                 case NODE_SICK ->
                     finding.node() == null
-                            || (member.isPresent() && !status.has(other -> other.id().equals(id)));
+                            || (member.isPresent()
+                                    && !status.has(other -> other.id().equals(id)));
                 // A hand-over ends the concern of a blocked master, although the task may hang on the next one too.
                 case TASK_FAILING -> !status.diagnosis().suspects(Objects.requireNonNull(finding.task()));
                 case TASKS_NOT_SCHEDULED -> !members.stream().allMatch(Node::schedulingOff);
@@ -204,7 +205,8 @@ final class AlertQueue {
     Map<String, String> openAlerts() {
         Map<String, String> open = new TreeMap<>();
         concernsById.values().stream()
-                .filter(concern -> concern.isOwnedHere() && !concern.finding.runbook().isOwn())
+                .filter(concern ->
+                        concern.isOwnedHere() && !concern.finding.runbook().isOwn())
                 .limit(MAX_LISTED)
                 .forEach(concern -> open.put(concern.id, concern.sent.name()));
         return open;
@@ -220,7 +222,8 @@ final class AlertQueue {
         for (Map<String, Finding> findings : List.of(present, subsided)) {
             findings.forEach((id, finding) -> {
                 Concern concern = concernsById.computeIfAbsent(id, any -> new Concern(id, finding, now));
-                if (concern.state == State.NEW && others.stream().anyMatch(node -> node.alerts().containsKey(id))) {
+                if (concern.state == State.NEW
+                        && others.stream().anyMatch(node -> node.alerts().containsKey(id))) {
                     concern.state = State.OPEN;
                 }
             });
@@ -254,7 +257,9 @@ final class AlertQueue {
         String incidentId = Finding.idOfFailingTask(task);
         Concern incident = concernsById.get(incidentId);
         boolean hasJoined = incident != null && incident.finding.id().equals(finding.id());
-        return hasJoined || (finding.severity() == Severity.CRITICAL && status.diagnosis().suspects(task))
+        return hasJoined
+                        || (finding.severity() == Severity.CRITICAL
+                                && status.diagnosis().suspects(task))
                 ? incidentId
                 : finding.id();
     }
@@ -285,7 +290,9 @@ final class AlertQueue {
             // If two nodes have sent the start, only one sends the end.
             concern.owner = concern.isOwnedHere() && BEST_OWNER.compare(self, listing) < 0 ? null : listing;
             Arrays.stream(Severity.values())
-                    .filter(severity -> others.stream().anyMatch(node -> severity.name().equals(node.alerts().get(concern.id))))
+                    .filter(severity -> others.stream()
+                            .anyMatch(
+                                    node -> severity.name().equals(node.alerts().get(concern.id))))
                     .filter(severity -> severity.compareTo(concern.sent) > 0)
                     .forEach(severity -> concern.sent = severity);
         } else if (former != null && others.stream().anyMatch(former::isSameProcessAs)) {

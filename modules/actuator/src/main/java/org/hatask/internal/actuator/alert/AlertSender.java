@@ -1,9 +1,9 @@
 package org.hatask.internal.actuator.alert;
 
-import java.util.Map;
 import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.LongSupplier;
@@ -38,7 +38,12 @@ public final class AlertSender implements EngineLifecycle {
      * @param webhook null to send nothing, and to start no thread
      * @param publishSelf writes this node's member record from the cluster state
      */
-    public AlertSender(@Nullable Webhook webhook, AlertFormat format, ClusterState cluster, Runnable publishSelf, LongSupplier nanoTime) {
+    public AlertSender(
+            @Nullable Webhook webhook,
+            AlertFormat format,
+            ClusterState cluster,
+            Runnable publishSelf,
+            LongSupplier nanoTime) {
         this.webhook = webhook;
         this.format = format;
         this.cluster = cluster;

@@ -126,7 +126,9 @@ public record Finding(
 
     /** Returns the {@link #id} of the concern that the task is failing. */
     public static String idOfFailingTask(String task) {
-        return warning(Runbook.TASK_FAILING, "", null).about(Subject.ofTask(task, null)).id();
+        return warning(Runbook.TASK_FAILING, "", null)
+                .about(Subject.ofTask(task, null))
+                .id();
     }
 
     /** Returns the name of the affected task, or null. */

@@ -1,6 +1,5 @@
 package org.hatask.internal.actuator.status;
 
-import org.hatask.internal.cluster.Diagnosis;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -15,6 +14,7 @@ import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.StatusLevel;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.actuator.status.Finding.Cause;
+import org.hatask.internal.cluster.Diagnosis;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +37,8 @@ public record Status(Set<TaskCategory> categories, List<Finding> findings, NodeP
         return WorkCheck.findings(diagnosis.accounts().stream()
                 .filter(account -> account.state() == Diagnosis.State.RECOVERED
                         // The concern of a node also has other causes, whose alerts a dormant account must not hide.
-                        || (account.state() == Diagnosis.State.DORMANT && account.owner().node() == null)));
+                        || (account.state() == Diagnosis.State.DORMANT
+                                && account.owner().node() == null)));
     }
 
     /** Keeps the node's own findings. A category that only other findings block is left out, because it is not known to be able to run. */

@@ -3,18 +3,18 @@ package org.hatask.internal.actuator.status;
 import static org.hatask.internal.actuator.status.Finding.quote;
 import static org.hatask.internal.actuator.status.Finding.warning;
 
-import java.util.stream.Collectors;
-import org.springframework.util.StringUtils;
-import org.hatask.internal.actuator.report.HaReport.Severity;
-import org.hatask.internal.cluster.Diagnosis.Account;
-import org.hatask.internal.cluster.Diagnosis;
-import java.util.stream.Stream;
-import java.util.TreeMap;
-import java.util.Set;
-import java.util.Map;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.Subject;
+import org.hatask.internal.cluster.Diagnosis;
+import org.hatask.internal.cluster.Diagnosis.Account;
+import org.springframework.util.StringUtils;
 
 /** Reports the tasks and nodes that the {@link Diagnosis} finds failing, the blocked masters, and the attempts that ignore their stop. */
 final class WorkCheck implements Check {

@@ -3,7 +3,6 @@ package org.hatask.internal.actuator.alert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import org.hatask.internal.cluster.Diagnosis;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -20,6 +19,7 @@ import org.hatask.internal.actuator.status.Finding.Cause;
 import org.hatask.internal.actuator.status.NodePhase;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
+import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.junit.jupiter.api.Test;
@@ -73,7 +73,8 @@ class AlertQueueTest {
         List<String> posted = new ArrayList<>();
         for (int end = second + seconds; second < end; second += 5) {
             long now = Duration.ofSeconds(second).toNanos();
-            List<Alert> alerts = queue.update(new Status(Set.of(), List.of(findings), phase, diagnosis), self, members, now);
+            List<Alert> alerts =
+                    queue.update(new Status(Set.of(), List.of(findings), phase, diagnosis), self, members, now);
             if (!alerts.isEmpty()) {
                 queue.onPosted(accepts, now);
             }
@@ -329,7 +330,8 @@ class AlertQueueTest {
 
     @Test
     void anAlertAboutTheOwnNodeIsNotShared() {
-        assertThat(during(60, aboutMail(Runbook.FAILED_AFTER_COMMIT, Severity.WARNING))).hasSize(1);
+        assertThat(during(60, aboutMail(Runbook.FAILED_AFTER_COMMIT, Severity.WARNING)))
+                .hasSize(1);
 
         assertThat(queue.openAlerts()).isEmpty();
     }

@@ -8,7 +8,6 @@ import static org.hatask.internal.actuator.alert.SimulatedCluster.MINUTE;
 import static org.hatask.internal.dispatch.SimulatedClock.MILLI;
 import static org.hatask.internal.dispatch.SimulatedClock.SECOND;
 
-import org.hatask.internal.cluster.NodeState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,6 +24,7 @@ import org.hatask.internal.actuator.alert.Incident.Effect;
 import org.hatask.internal.actuator.alert.Incident.Play;
 import org.hatask.internal.actuator.alert.SimulatedCluster.Run;
 import org.hatask.internal.actuator.status.Runbook;
+import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;

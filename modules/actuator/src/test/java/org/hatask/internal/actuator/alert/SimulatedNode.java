@@ -2,10 +2,6 @@ package org.hatask.internal.actuator.alert;
 
 import static org.hatask.internal.dispatch.SimulatedClock.SECOND;
 
-import org.hatask.internal.execute.RunningAttempts.StartedAttempt;
-import org.hatask.internal.health.StuckTaskWatchdog;
-import org.hatask.internal.diagnosis.TaskCounter;
-import org.hatask.internal.diagnosis.DiagnosisRounds;
 import io.github.resilience4j.circuitbreaker.CircuitBreakerRegistry;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,8 +29,11 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.diagnosis.DiagnosisRounds;
+import org.hatask.internal.diagnosis.TaskCounter;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.RunningAttempts.StartedAttempt;
 import org.hatask.internal.health.BreakerStatus;
 import org.hatask.internal.health.FailureSettings;
 import org.hatask.internal.health.HealthListener;
@@ -44,6 +43,7 @@ import org.hatask.internal.health.NodeBreakers;
 import org.hatask.internal.health.NodeCondition;
 import org.hatask.internal.health.NodeHealth;
 import org.hatask.internal.health.OwnMarks;
+import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
 import org.hatask.internal.supervision.IdleSleep;
@@ -129,7 +129,8 @@ final class SimulatedNode implements HealthListener {
         }
         String stuck = watchdog.state().unfit();
         String unfit = stuck != null ? stuck : member.unreadiness;
-        NodeMarks next = marks.next(view, cluster.tasks.all(), member.openMasterAttempts(), false, unfit, cluster.now());
+        NodeMarks next =
+                marks.next(view, cluster.tasks.all(), member.openMasterAttempts(), false, unfit, cluster.now());
         if (!next.equals(view.self().marks()) || !ownWork.equals(view.self().work())) {
             member.publish(view.self().withMarks(next).withWork(ownWork));
         }

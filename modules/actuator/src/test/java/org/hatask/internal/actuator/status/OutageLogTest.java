@@ -3,7 +3,6 @@ package org.hatask.internal.actuator.status;
 import static java.time.Instant.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.hatask.internal.cluster.Diagnosis;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -11,6 +10,7 @@ import org.hatask.ConcernEvent;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.report.HaReport.TaskCategory;
+import org.hatask.internal.cluster.Diagnosis;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -30,7 +30,8 @@ class OutageLogTest {
     private final OutageLog log = new OutageLog(() -> status, new ConcernEvents(events::add), any -> {});
 
     private static Status status(Finding... findings) {
-        return new Status(Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE);
+        return new Status(
+                Set.of(TaskCategory.MASTER, TaskCategory.WORKER), List.of(findings), NodePhase.RUNNING, Diagnosis.NONE);
     }
 
     private void check(int times) {

@@ -2,7 +2,6 @@ package org.hatask.internal.actuator.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.hatask.internal.cluster.Diagnosis;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -23,6 +22,7 @@ import org.hatask.internal.actuator.report.HaReport.TaskCategory;
 import org.hatask.internal.actuator.report.NodeStatistics;
 import org.hatask.internal.cluster.Coordination.Connectivity;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
+import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.OperatorCommands.DrainCommand;
@@ -578,8 +578,7 @@ class StatusEvaluatorTest {
         departed = List.of(
                 new HaReport.DepartureInfo("n8", "h", NOON, HaReport.Departure.IN_ORDER),
                 new HaReport.DepartureInfo("n9", "i", NOON.minusSeconds(5), HaReport.Departure.VANISHED));
-        failureDetection = new HaReport.FailureDetectionInfo(
-                true, List.of("n2"), List.of());
+        failureDetection = new HaReport.FailureDetectionInfo(true, List.of("n2"), List.of());
 
         HaReport.ClusterStatus status = evaluate(member("n1", "a", "UP", HEALTHY), member("n3", "c", "UP", LOST));
 
@@ -628,7 +627,8 @@ class StatusEvaluatorTest {
         Status status = status(member("n1", "a", "UP", HEALTHY));
         assertThat(status.findings()).map(Finding::id).containsExactly(id);
         assertThat(status.canRun()).containsEntry(TaskCategory.MASTER, false);
-        assertThat(texts(status.toReport(), Severity.CRITICAL)).containsExactly("n1 is master, and its task mail hangs");
+        assertThat(texts(status.toReport(), Severity.CRITICAL))
+                .containsExactly("n1 is master, and its task mail hangs");
     }
 
     @Test

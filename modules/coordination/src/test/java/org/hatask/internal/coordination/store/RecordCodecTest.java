@@ -3,9 +3,6 @@ package org.hatask.internal.coordination.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 
-import org.hatask.internal.cluster.NodeBuilder;
-import org.hatask.internal.cluster.Diagnosis;
-import org.hatask.internal.cluster.WorkReport;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -16,13 +13,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.cluster.Master;
 import org.hatask.internal.cluster.MasterChange;
 import org.hatask.internal.cluster.MissingLabels;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.cluster.NodeBuilder;
 import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.cluster.Rate;
 import org.hatask.internal.cluster.TaskLimit;
+import org.hatask.internal.cluster.WorkReport;
 import org.junit.jupiter.api.Test;
 
 class RecordCodecTest {

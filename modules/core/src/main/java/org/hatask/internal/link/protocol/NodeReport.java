@@ -67,8 +67,7 @@ public record NodeReport(
 
     /** Returns a copy with the epoch in which the node is master, or with 0 if the node is not master. */
     public NodeReport withEpoch(long newEpoch) {
-        return new NodeReport(
-                uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloaded, full, newEpoch);
+        return new NodeReport(uptimeMillis, load, heapUsed, heapMax, inFlight, running, overloaded, full, newEpoch);
     }
 
     public NodeReport withBusyTasks(List<String> overloadedTasks, List<String> fullTasks) {

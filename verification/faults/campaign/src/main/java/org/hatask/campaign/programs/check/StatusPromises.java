@@ -2,17 +2,13 @@ package org.hatask.campaign.programs.check;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import org.hatask.campaign.programs.history.Attempt;
 import org.hatask.campaign.programs.history.Event.Kind;
 import org.hatask.campaign.programs.history.History;
 import org.hatask.campaign.programs.history.Interval;
 import org.hatask.campaign.programs.history.Runbooks;
 import org.hatask.campaign.programs.history.Sample;
-import org.hatask.campaign.programs.scenario.Declaration;
 
 /** Checks that the status reports a standstill, and nothing that has not happened. */
 record StatusPromises(History history, List<Wait> waits, List<Violation> violations) {

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param statuses by node, of those nodes that have responded
  * @param failingNodes the nodes with the mark {@code FAILING}, which is no concern of the status
  */
-public record Sample(long time, long endedAt, List<StoredTask> unfinished, Map<String, Status> statuses, Set<String> failingNodes) {
+public record Sample(
+        long time, long endedAt, List<StoredTask> unfinished, Map<String, Status> statuses, Set<String> failingNodes) {
 
     @JsonIgnoreProperties(ignoreUnknown = true)
     public record Status(String level, List<Concern> concerns) {}

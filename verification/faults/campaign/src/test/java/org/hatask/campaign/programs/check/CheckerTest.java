@@ -3,12 +3,12 @@ package org.hatask.campaign.programs.check;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Set;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.hatask.FailedTask.Reason;
 import org.hatask.NodeLoss;
 import org.hatask.Role;
