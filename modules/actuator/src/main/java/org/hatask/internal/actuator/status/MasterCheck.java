@@ -37,13 +37,13 @@ final class MasterCheck implements Check {
     /**
      * Returns whether the finding is a short election in an application that needs no master. Such an election can take a session
      * timeout to remove the former master, and some more time to choose the next one.
+     *
+     * @param since when this node first saw the finding. The master may have been missing for longer, if the cluster had no worker
      */
-    static boolean isHarmlessElection(Finding finding, StatusInput input) {
-        Instant since = finding.since();
+    static boolean isHarmlessElection(Finding finding, Instant since, StatusInput input) {
         return finding.runbook() == Runbook.NO_MASTER
                 && input.electsMaster()
                 && !input.needsMaster()
-                && since != null
                 && !input.isLongerThanAnElection(since.plus(input.coordination().sessionTimeout()));
     }
 

@@ -56,7 +56,7 @@ final class MissingWorkers {
     private static boolean isEffect(Finding finding, StatusInput input) {
         return switch (finding.runbook()) {
             case NO_NODE_FOR_TASKS -> true;
-            case NO_MASTER -> finding.node() == null && !(input.needsMaster() && input.hasCandidate());
+            case NO_MASTER -> finding.node() == null && !input.hasCandidate();
             case TASKS_STALLED -> finding.cause() == Cause.NO_WORKER;
             default -> false;
         };

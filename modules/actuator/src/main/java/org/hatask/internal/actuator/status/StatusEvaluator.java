@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.status;
 
+import java.util.Objects;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,8 +34,10 @@ public final class StatusEvaluator {
     public Status evaluate(StatusInput input) {
         List<Finding> checked =
                 CHECKS.stream().flatMap(check -> check.run(input).stream()).toList();
-        List<Finding> findings = addStartTimes(missingWorkers.combine(checked, input), input.now()).stream()
-                .map(finding -> MasterCheck.isHarmlessElection(finding, input) ? finding.asInfo() : finding)
+        List<Finding> combined = missingWorkers.combine(checked, input);
+        Map<String, Instant> firstSeen = recordFirstSeenTimes(combined, input.now());
+        List<Finding> findings = combined.stream()
+                .map(finding -> withAge(finding, Objects.requireNonNull(firstSeen.get(finding.id())), input))
                 .sorted(Comparator.comparing(StatusEvaluator::rank).reversed())
                 .toList();
         Status status = new Status(input.categories(), findings, input.phase(), input.diagnosis());
@@ -46,14 +49,15 @@ public final class StatusEvaluator {
         return finding.runbook() == Runbook.COORDINATION_LOST ? Severity.CRITICAL : finding.severity();
     }
 
-    private synchronized List<Finding> addStartTimes(List<Finding> findings, Instant now) {
-        Map<String, Instant> previousTimes = firstSeenTimes;
-        firstSeenTimes = new HashMap<>();
-        return findings.stream()
-                .map(finding -> finding.since() != null
-                        ? finding
-                        : finding.startedAt(firstSeenTimes.computeIfAbsent(
-                                finding.id(), id -> previousTimes.getOrDefault(id, now))))
-                .toList();
+    private static Finding withAge(Finding finding, Instant firstSeen, StatusInput input) {
+        Finding dated = finding.since() != null ? finding : finding.startedAt(firstSeen);
+        return MasterCheck.isHarmlessElection(finding, firstSeen, input) ? dated.asInfo() : dated;
+    }
+
+    private synchronized Map<String, Instant> recordFirstSeenTimes(List<Finding> findings, Instant now) {
+        Map<String, Instant> times = new HashMap<>();
+        findings.forEach(finding -> times.put(finding.id(), firstSeenTimes.getOrDefault(finding.id(), now)));
+        firstSeenTimes = times;
+        return times;
     }
 }

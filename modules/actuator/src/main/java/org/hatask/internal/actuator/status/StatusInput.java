@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.status;
 
+import org.hatask.internal.cluster.NodeLinks;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -172,10 +173,15 @@ public record StatusInput(
      */
     boolean mayScaleToZero() {
         return electsMaster()
-                && members.stream().anyMatch(node -> !node.acceptsTasks())
+                && members.stream().anyMatch(StatusInput::isLastingCaller)
                 && members.stream().noneMatch(node -> node.acceptsTasks() && isUnreachable(node))
                 && !demand.hasSchedules()
                 && !hasComponents();
+    }
+
+    /** Returns whether the member only calls tasks, and is no one-off command, which has neither a web server nor a link port. */
+    private static boolean isLastingCaller(HaReport.MemberInfo node) {
+        return !node.acceptsTasks() && (node.uri().getPort() >= 0 || node.links() == NodeLinks.BOTH);
     }
 
     /** Returns whether the nodes can replace a master without an operator. */

@@ -337,6 +337,18 @@ class StatusEvaluatorTest {
     }
 
     @Test
+    void theElectionAfterTheFirstWorkerHasStartedIsNoOutageUnlessItLasts() {
+        HaReport.MemberInfo web = scaleToZero();
+        HaReport.MemberInfo worker = member("n1", "a", "UP", HEALTHY);
+        roles = Set.of(Role.ANY);
+        groups = List.of();
+        assertThat(levelAfter(3600, web)).isEqualTo(StatusLevel.OK);
+
+        assertThat(levelAfter(1, web, worker)).isEqualTo(StatusLevel.OK);
+        assertThat(levelAfter(13, web, worker)).isEqualTo(StatusLevel.OUTAGE);
+    }
+
+    @Test
     void missingWorkersAreOneOutageWhenAStoredTaskHasWaitedForTwoMinutes() {
         HaReport.MemberInfo web = scaleToZero();
         evaluate(web);

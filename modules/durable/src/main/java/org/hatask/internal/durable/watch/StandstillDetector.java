@@ -166,7 +166,8 @@ public final class StandstillDetector {
             List<TaskLimit> taskLimits = ClusterLimits.applyingTo(task.name(), limits.effective());
             List<Node> nodes = nodesFor(task);
             boolean claimsFail = worker.claimFailure() != null;
-            if (!claimsFail && reasons.hasReason(first, taskLimits, nodes, self)) {
+            // Without a node, the task would not start even if its limit let it.
+            if (!claimsFail && !nodes.isEmpty() && reasons.hasReason(first, taskLimits, nodes, self)) {
                 if (first.waitingSince().isBefore(now.minus(USUAL_WAIT))
                         && reasons.waitsForSlot(first, taskLimits, nodes, self)) {
                     waitingForSlots.add(task.name());

@@ -63,7 +63,7 @@ public final class ClaimPositions {
      */
     List<TaskRecord> claim(
             ClaimRequest request, Instant now, boolean resume, Function<List<Start>, List<TaskRecord>> claim) {
-        rewindIfTasksHaveReturned(request);
+        resetOutdatedPositions(request);
         List<ScanBudget> fullScans = budgets(request, NameState::fullScans);
         List<ScanBudget> longLookBacks = budgets(request, NameState::longLookBacks);
         List<TaskRecord> claimed;
@@ -85,7 +85,7 @@ public final class ClaimPositions {
         epochs.clear();
     }
 
-    private synchronized void rewindIfTasksHaveReturned(ClaimRequest request) {
+    private synchronized void resetOutdatedPositions(ClaimRequest request) {
         request.tasks().forEach((task, claimable) -> {
             if (!Objects.equals(epochs.put(task, claimable.epoch()), claimable.epoch())) {
                 dueTimes(task).replaceAll((queue, dueAt) -> 0L);

@@ -34,6 +34,7 @@ public enum Situation {
         this.description = description;
     }
 
+    /** Returns whether this is {@link #CRASH} or a later constant, all of which stop a node that runs tasks. */
     boolean interruptsTasks() {
         return compareTo(CRASH) >= 0;
     }
