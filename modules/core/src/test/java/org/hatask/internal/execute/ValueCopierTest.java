@@ -15,7 +15,7 @@ class ValueCopierTest {
     }
 
     static class Desk {
-        @HaTask
+        @HaTask(name = "copier.put")
         public Basket put(Basket basket, String thing) {
             basket.things.add(thing);
             return basket;
