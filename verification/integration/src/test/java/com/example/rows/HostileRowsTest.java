@@ -1,6 +1,5 @@
 package com.example.rows;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -318,7 +317,7 @@ class HostileRowsTest {
 
     private static String refusal(String value) {
         try {
-            codec.readArguments(PLACE, arguments(value).getBytes(UTF_8));
+            codec.readStoredArguments(PLACE, arguments(value));
             return "";
         } catch (CodecException e) {
             return e.getMessage();

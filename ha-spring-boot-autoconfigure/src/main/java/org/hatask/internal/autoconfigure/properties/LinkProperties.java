@@ -26,8 +26,8 @@ import org.springframework.util.unit.DataSize;
  * @param heartbeatInterval time between two heartbeats. After three missed heartbeats, the other node is
  *     considered unreachable. A session timeout above 6s extends that time to half the timeout, up to 15s
  * @param connectTimeout timeout for connecting and authenticating with the cluster key
- * @param maxMessageSize maximum size of a message, which limits arguments and results. A byte array can have about
- *     three quarters of this size
+ * @param maxMessageSize maximum size of a message, which limits arguments and results. A byte array can have almost
+ *     this size
  * @param ssl TLS settings of links
  */
 public record LinkProperties(

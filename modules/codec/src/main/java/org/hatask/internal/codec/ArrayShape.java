@@ -12,7 +12,8 @@ import org.hatask.internal.codec.format.ValuePosition;
 
 /**
  * Serializes an array as a JSON array. A byte array is written as a JSON array that contains one Base64 string. A long {@code double[]} or
- * {@code float[]} has another form, see {@link org.hatask.internal.codec.format.PackedNumbers}.
+ * {@code float[]} has another form, see {@link org.hatask.internal.codec.format.PackedNumbers}. In a direct call, long arrays of
+ * numbers are {@link org.hatask.internal.codec.format.RawArrays}.
  */
 final class ArrayShape extends Shape {
 

@@ -171,7 +171,7 @@ public final class PlainJson {
                     text.append(earlier == null ? "\"(cycle)\"" : text.substring(earlier.start(), earlier.end()));
                 }
                 case PackedNumbers.DOUBLES, PackedNumbers.FLOATS ->
-                    text.append(PackedNumbers.readElements(json)
+                    text.append(PackedNumbers.elements(PackedNumbers.read(json))
                             .limit(length)
                             .map(element -> element instanceof String ? "\"" + element + "\"" : element.toString())
                             .collect(Collectors.joining(", ", "[", "]")));

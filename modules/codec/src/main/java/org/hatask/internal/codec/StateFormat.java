@@ -6,7 +6,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.fasterxml.jackson.core.util.ByteArrayBuilder;
@@ -22,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -30,6 +33,7 @@ import org.hatask.internal.codec.exceptions.StackTraceCodec;
 import org.hatask.internal.codec.format.ExceptionWritePlan;
 import org.hatask.internal.codec.format.ExpandedSize;
 import org.hatask.internal.codec.format.ForwardReference;
+import org.hatask.internal.codec.format.RawArrays;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
@@ -57,6 +61,10 @@ public final class StateFormat {
 
     private final ShapeSelector shapes;
     private final JsonFactory factory;
+
+    /** Reads the output of a migration, in which a raw {@code byte[]} has become Base64 and so has grown by a third. */
+    private final JsonFactory migratedFactory;
+
     private final Collection<String> packages;
     private final int maxLength;
     private final Predicate<Object> isBean;
@@ -73,22 +81,29 @@ public final class StateFormat {
         this.isBean = beans::contains;
         this.maxLength = maxLength;
         this.packages = List.copyOf(packages);
-        this.factory = JsonFactory.builder()
-                .streamReadConstraints(StreamReadConstraints.builder()
-                        .maxNestingDepth(StateReader.MAX_DEPTH)
-                        .maxNumberLength(JdkValues.MAX_DIGITS)
-                        .maxNameLength(MAX_NAME_LENGTH)
-                        .maxStringLength(maxLength)
-                        .build())
-                .streamWriteConstraints(StreamWriteConstraints.builder()
-                        .maxNestingDepth(StateReader.MAX_DEPTH)
-                        .build())
-                .build();
+        this.factory = createFactory(maxLength);
+        this.migratedFactory = createFactory((int) Math.min(Integer.MAX_VALUE, maxLength * 4L / 3));
     }
 
     /** Creates a format for use without an application context. */
     public StateFormat(int maxLength, Collection<String> packages) {
         this(maxLength, packages, value -> false);
+    }
+
+    private static JsonFactory createFactory(int maxStringLength) {
+        return JsonFactory.builder()
+                .enable(StreamReadFeature.USE_FAST_DOUBLE_PARSER)
+                .enable(StreamWriteFeature.USE_FAST_DOUBLE_WRITER)
+                .streamReadConstraints(StreamReadConstraints.builder()
+                        .maxNestingDepth(StateReader.MAX_DEPTH)
+                        .maxNumberLength(JdkValues.MAX_DIGITS)
+                        .maxNameLength(MAX_NAME_LENGTH)
+                        .maxStringLength(maxStringLength)
+                        .build())
+                .streamWriteConstraints(StreamWriteConstraints.builder()
+                        .maxNestingDepth(StateReader.MAX_DEPTH)
+                        .build())
+                .build();
     }
 
     /**
@@ -159,7 +174,7 @@ public final class StateFormat {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // Never compared.
-    private record Output(byte[] json, StateWriter writer) {}
+    private record Output(byte[] bytes, StateWriter writer) {}
 
     /**
      * Serializes a fixed list of values with declared types. An object that several values share is still shared after
@@ -171,6 +186,7 @@ public final class StateFormat {
         private final ValuePosition[] positions;
         private final AllowedClasses allowed;
         private final boolean isForStore;
+        private final boolean hasRawArrays;
         private final Layout layout;
 
         private Values(
@@ -181,14 +197,16 @@ public final class StateFormat {
             declared.addAll(types.values());
             this.allowed = new AllowedClasses(shapes, loader, roots, DeclaredTypeScanner.classes(shapes, declared));
             this.isForStore = false;
+            this.hasRawArrays = false;
             this.layout = new Layout.Fixed();
         }
 
-        private Values(Values original, boolean isForStore, Layout layout) {
+        private Values(Values original, boolean isForStore, boolean hasRawArrays, Layout layout) {
             this.names = original.names;
             this.positions = original.positions;
             this.allowed = original.allowed;
             this.isForStore = isForStore;
+            this.hasRawArrays = hasRawArrays;
             this.layout = layout;
         }
 
@@ -197,11 +215,16 @@ public final class StateFormat {
          * control these fields, which may hold secrets such as the headers of a response.
          */
         public Values forStore() {
-            return new Values(this, true, layout);
+            return new Values(this, true, false, layout);
+        }
+
+        /** Returns a serializer that writes and reads {@link RawArrays}. Its output is not text, so it must never be stored. */
+        public Values withRawArrays() {
+            return new Values(this, isForStore, true, layout);
         }
 
         public Values with(Layout layout) {
-            return new Values(this, isForStore, layout);
+            return new Values(this, isForStore, hasRawArrays, layout);
         }
 
         /**
@@ -245,7 +268,7 @@ public final class StateFormat {
                     throw problem;
                 }
                 if (isAcceptable(output, plan)) {
-                    return output.json();
+                    return output.bytes();
                 }
             }
         }
@@ -257,12 +280,12 @@ public final class StateFormat {
         private boolean isAcceptable(Output output, ExceptionWritePlan plan) throws ValueCodecException {
             List<Throwable> errors = output.writer().errors();
             boolean computesMessage = errors.stream().anyMatch(ExpandedSize::computesMessage);
-            if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.json().length)) {
+            if (!computesMessage && !plan.omitsAny() && !output.writer().mayBeTooExpensive(output.bytes().length)) {
                 return true;
             }
             List<Throwable> copies = new ArrayList<>();
             try {
-                read(output.json(), null, false, copies);
+                read(factory, output.bytes(), null, false, copies);
             } catch (ValueCodecException e) {
                 if (plan.omitWholeFields()) {
                     return false;
@@ -279,10 +302,12 @@ public final class StateFormat {
                 boolean escapeNonAscii)
                 throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
+            RawArrays.Output rawArrays = new RawArrays.Output(hasRawArrays);
+            BooleanSupplier isTooLong = () -> bytes.size() + rawArrays.length() > maxLength;
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
                 json.configure(JsonWriteFeature.ESCAPE_NON_ASCII.mappedFeature(), escapeNonAscii);
-                writer = new StateWriter(json, () -> bytes.size() > maxLength, allowed, isBean, plan, substitute);
+                writer = new StateWriter(json, rawArrays, isTooLong, allowed, isBean, plan, substitute);
                 boolean areNamed = layout instanceof Layout.Parameters parameters && parameters.areNamed();
                 if (areNamed) {
                     writer.startObject();
@@ -307,10 +332,10 @@ public final class StateFormat {
                 // A string may contain an unpaired surrogate, which has no UTF-8 encoding and must be escaped.
                 return write(values, plan, substitute, true);
             }
-            if (bytes.size() > maxLength) {
+            if (isTooLong.getAsBoolean()) {
                 throw new StateWriter.OutputTooLongException();
             }
-            return new Output(bytes.toByteArray(), writer);
+            return new Output(rawArrays.appendTo(bytes.toByteArray()), writer);
         }
 
         /**
@@ -320,7 +345,7 @@ public final class StateFormat {
          * @throws ValueCodecException if the input is not valid output of {@link #write} for these types
          */
         public @Nullable Object[] read(byte[] json, @Nullable String origin) throws ValueCodecException {
-            return read(json, origin, false, new ArrayList<>());
+            return read(factory, json, origin, false, new ArrayList<>());
         }
 
         /**
@@ -330,7 +355,7 @@ public final class StateFormat {
          * message.
          */
         public @Nullable Object[] readErrors(byte[] json, String origin) throws ValueCodecException {
-            @Nullable Object[] values = read(json, origin, true, new ArrayList<>());
+            @Nullable Object[] values = read(factory, json, origin, true, new ArrayList<>());
             for (Object value : values) {
                 if (value instanceof Throwable error) {
                     StackTraceCodec.appendCallerFrames(error);
@@ -339,10 +364,11 @@ public final class StateFormat {
             return values;
         }
 
-        private @Nullable Object[] read(byte[] json, @Nullable String origin, boolean leniently, List<Throwable> errors)
+        private @Nullable Object[] read(
+                JsonFactory parsers, byte[] json, @Nullable String origin, boolean leniently, List<Throwable> errors)
                 throws ValueCodecException {
             try {
-                StateReader reader = new StateReader(factory, json, allowed, origin);
+                StateReader reader = new StateReader(parsers, input(json), allowed, origin);
                 try (JsonParser parser = reader.json()) {
                     @Nullable Object[] values = new @Nullable Object[positions.length];
                     try {
@@ -368,6 +394,10 @@ public final class StateFormat {
             } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                 throw translate(e);
             }
+        }
+
+        private RawArrays.Input input(byte[] json) throws ValueCodecException {
+            return new RawArrays.Input(json, hasRawArrays);
         }
 
         private void readInto(@Nullable Object[] values, StateReader reader, byte[] json) throws IOException {
@@ -410,7 +440,7 @@ public final class StateFormat {
 
         /** Returns whether the stored value at this place can be read as the position's type. */
         private boolean fits(byte[] json, int place, ValuePosition position) throws IOException {
-            StateReader reader = new StateReader(factory, json, allowed, null);
+            StateReader reader = new StateReader(factory, input(json), allowed, null);
             try (JsonParser parser = reader.json()) {
                 startValues(parser);
                 for (int i = 0; i < place; i++) {
@@ -447,7 +477,7 @@ public final class StateFormat {
         /** Returns a name for each top-level value of the input. */
         private List<String> storedNames(byte[] json) throws IOException {
             List<String> stored = new ArrayList<>();
-            try (JsonParser parser = factory.createParser(json)) {
+            try (JsonParser parser = input(json).createParser(factory, 0)) {
                 startValues(parser);
                 for (int i = 0; !parser.nextValue().isStructEnd(); i++) {
                     requireWellFormed(i < MAX_PARAMETERS);
@@ -473,9 +503,10 @@ public final class StateFormat {
         /** Reads the values after a migration has rewritten their {@linkplain ValueTree tree}. */
         public @Nullable Object[] readMigrated(byte[] json, UnaryOperator<Map<String, @Nullable Object>> migration)
                 throws ValueCodecException {
-            ValueTree tree = new ValueTree(factory, shapes);
+            ValueTree tree = new ValueTree(factory, shapes, input(json));
             try {
-                return read(tree.serialize(migration.apply(tree.parse(json, storedNames(json)))), null);
+                byte[] migrated = tree.serialize(migration.apply(tree.parse(storedNames(json))));
+                return read(migratedFactory, migrated, null, false, new ArrayList<>());
             } catch (IOException e) {
                 throw translate(e);
             }
@@ -483,10 +514,15 @@ public final class StateFormat {
 
         private ValueCodecException translate(Throwable e) {
             if (e instanceof StateWriter.OutputTooLongException) {
-                // Base64 takes four characters for three bytes, and the names around the array need some room.
+                // The names around the array need some room, and Base64 takes four characters for three bytes.
+                int room = Math.max(0, maxLength - 256);
+                String capacity = hasRawArrays
+                        ? room + " bytes, an int[] of " + room / Integer.BYTES + " or a long[] of " + room / Long.BYTES
+                                + " elements"
+                        : room / 4 * 3 + " bytes";
                 return new ValueCodecException("the serialized data is longer than the limit of " + maxLength
-                        + " bytes, which is enough for a byte[] of " + Math.max(0, maxLength - 256) / 4 * 3
-                        + " bytes; pass less data, or raise ha.link.max-message-size on all nodes"
+                        + " bytes, which is enough for a byte[] of " + capacity
+                        + "; pass less data, or raise ha.link.max-message-size on all nodes"
                         + (isForStore ? ". A stored value must also fit into ha.task-store.max-payload" : ""));
             }
             if (e instanceof ValueCodecException known) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Set;
 import org.hatask.internal.codec.format.JdkClasses;
 import org.hatask.internal.codec.format.PackedNumbers;
+import org.hatask.internal.codec.format.RawArrays;
 import org.hatask.internal.codec.format.Shapes;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
@@ -39,6 +40,7 @@ final class ValueTree {
             "kotlin.collections.EmptyList", "java.util.List.of", "kotlin.collections.EmptySet", "java.util.Set.of");
 
     private final JsonFactory factory;
+    private final RawArrays.Input input;
     private final ValuePosition anyValue;
     private final List<Object> nodesByNumber = new ArrayList<>();
     private final List<String> typeNames = new ArrayList<>();
@@ -47,25 +49,30 @@ final class ValueTree {
     /** The classes of lists and sets are kept outside the tree, so that a migration finds a plain list for each of them. */
     private final IdentityHashMap<Object, String> collectionTypes = new IdentityHashMap<>();
 
+    /** The long arrays, keyed by their lists. The lists need much more memory, so they stay empty until the input has proved valid. */
+    private final IdentityHashMap<List<Object>, Object> longArrays = new IdentityHashMap<>();
+
     private final IdentityHashMap<Object, Integer> writtenNumbers = new IdentityHashMap<>();
     private int writtenCount;
 
-    ValueTree(JsonFactory factory, Shapes shapes) {
+    ValueTree(JsonFactory factory, Shapes shapes, RawArrays.Input input) {
         this.anyValue = shapes.position(Object.class);
         this.factory = factory;
+        this.input = input;
     }
 
     /** Returns the top-level values under the given names. */
-    Map<String, @Nullable Object> parse(byte[] bytes, List<String> names) throws IOException {
+    Map<String, @Nullable Object> parse(List<String> names) throws IOException {
         Map<String, @Nullable Object> root = new LinkedHashMap<>();
         nodesByNumber.add(root);
-        try (JsonParser json = factory.createParser(bytes)) {
+        try (JsonParser json = input.createParser(factory, 0)) {
             json.nextToken();
             for (String name : names) {
                 json.nextValue();
                 root.put(name, read(json));
             }
         }
+        longArrays.forEach((list, array) -> PackedNumbers.elements(array).forEachOrdered(list::add));
         return root;
     }
 
@@ -104,9 +111,9 @@ final class ValueTree {
                 if (EMPTY_COLLECTIONS.containsKey(type)) {
                     replaceWithList(number, EMPTY_COLLECTIONS.get(type));
                 }
-            } else if (PackedNumbers.isMember(name)) {
-                List<Object> numbers =
-                        new ArrayList<>(PackedNumbers.readElements(json).toList());
+            } else if (StateReader.isLongArray(name)) {
+                List<Object> numbers = new ArrayList<>();
+                longArrays.put(numbers, name.equals(RawArrays.MEMBER) ? input.read(json) : PackedNumbers.read(json));
                 if (members.containsKey(StateWriter.TYPE)) {
                     members.put(StateWriter.VALUE, numbers);
                 } else {

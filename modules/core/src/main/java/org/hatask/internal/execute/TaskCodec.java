@@ -35,6 +35,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Serializes the arguments, results, checkpoints and exceptions of tasks, for other nodes and for the task store.
  * {@link StateFormat} writes the <em>state</em> of an object, which is the values of its fields, as JSON. Thread-safe.
+ *
+ * <p>In the arguments and results of direct calls, long arrays follow the JSON as raw bytes. The task store holds only text, so the
+ * methods that read stored values refuse that form.
  */
 public class TaskCodec {
 
@@ -111,6 +114,11 @@ public class TaskCodec {
                 format.values(error, declaringClass, signature));
     }
 
+    /** Returns the format in which this node writes arguments or a result. A disabled schedule counts, because a test can run it. */
+    private static StateFormat.Values forWriting(TaskDefinition task, StateFormat.Values values) {
+        return task.isDurable() || task.schedule().isDeclared() ? values : values.withRawArrays();
+    }
+
     private static List<Type> signature(TaskDefinition task) {
         List<Type> types = new ArrayList<>(task.signature().parameterTypes());
         if (!isVoid(task)) {
@@ -174,7 +182,7 @@ public class TaskCodec {
      */
     public byte[] writeArguments(TaskDefinition task, @Nullable Object[] arguments) {
         try {
-            return formats(task).arguments().write(arguments);
+            return forWriting(task, formats(task).arguments()).write(arguments);
         } catch (ValueCodecException e) {
             throw new TaskArgumentException(
                     "Task " + task + " was not started, because an argument cannot be serialized: " + e.getMessage()
@@ -185,12 +193,17 @@ public class TaskCodec {
     }
 
     /**
-     * Deserializes the arguments of a call.
+     * Deserializes the arguments of a call. Accepts raw arrays for any task, because the caller's version may declare the task differently.
      *
      * @throws CodecException if the arguments do not match the declared types
      */
     public @Nullable Object[] readArguments(TaskDefinition task, byte[] json) {
-        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments(), json);
+        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments().withRawArrays(), json);
+    }
+
+    /** Works like {@link #readArguments}, for arguments from the task store. */
+    public @Nullable Object[] readStoredArguments(TaskDefinition task, String json) {
+        return read(task.name(), Kind.ARGUMENTS, formats(task).arguments(), json.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -212,7 +225,7 @@ public class TaskCodec {
             return new byte[0];
         }
         try {
-            return formats(task).result().write(result);
+            return forWriting(task, formats(task).result()).write(result);
         } catch (ValueCodecException e) {
             log.debug("The result of task {} cannot be serialized; the caller receives a TaskResultException", task, e);
             return writeLostResult("Task " + task
@@ -244,20 +257,29 @@ public class TaskCodec {
      * @throws org.hatask.TaskResultException if the result was lost or does not match the declared type
      */
     public @Nullable Object readResult(TaskDefinition task, byte[] json) {
-        return readResult(task.name(), json, isVoid(task) ? null : formats(task).result());
+        return readResult(
+                task.name(), json, isVoid(task) ? null : formats(task).result().withRawArrays());
+    }
+
+    /** Works like {@link #readResult(TaskDefinition, byte[])}, for a result from the task store. */
+    public @Nullable Object readStoredResult(TaskDefinition task, String json) {
+        return readResult(
+                task.name(),
+                json.getBytes(StandardCharsets.UTF_8),
+                isVoid(task) ? null : formats(task).result());
     }
 
     /**
-     * Deserializes a result of a task that this node lacks, or declares with another result type.
+     * Deserializes a stored result of a task that this node lacks, or declares with another result type.
      *
      * @param reader the task that needs the result; its allowed classes apply, together with those that {@code type} declares
      * @param task the name of the task that has returned the result
      * @throws org.hatask.TaskResultException if the result was lost or does not match the type
      */
-    public @Nullable Object readResultAs(TaskDefinition reader, String task, byte[] json, Class<?> type) {
+    public @Nullable Object readResultAs(TaskDefinition reader, String task, String json, Class<?> type) {
         return readResult(
                 task,
-                json,
+                json.getBytes(StandardCharsets.UTF_8),
                 format.values(
                         Map.of("result", type), reader.signature().method().getDeclaringClass(), signature(reader)));
     }

@@ -23,6 +23,9 @@ class ArgumentChangesTest {
         @HaTask
         public void put(List<String> basket, int count) {}
 
+        @HaTask
+        public void brighten(int[] pixels) {}
+
         @HaTask(delivery = Delivery.DURABLE)
         public void store(List<String> basket, int count) {}
 
@@ -50,6 +53,18 @@ class ArgumentChangesTest {
         assertThat(output.toString())
                 .containsOnlyOnce("modifies its argument 'basket'")
                 .contains("logging.level." + ArgumentChanges.class.getName() + "=error");
+    }
+
+    @Test
+    void aChangeInALongArrayIsLogged(CapturedOutput output) throws Exception {
+        TaskDefinition brighten = Tasks.of(Desk.class, "brighten");
+        int[] pixels = new int[1000];
+        changes.watch(brighten, new Object[] {pixels}, () -> pixels[999]).call();
+        assertThat(output).doesNotContain("modifies its argument");
+
+        changes.watch(brighten, new Object[] {pixels}, () -> pixels[999]++).call();
+
+        assertThat(output).contains("modifies its argument 'pixels'");
     }
 
     @Test

@@ -60,6 +60,8 @@ class ArgumentFuzz {
         "\".type\":\"java.lang.Error\",\".with\":[\"m\"],\".cause\":{",
         "{\".doubles\":\"P/AAAAAAAAA=\"}",
         "{\".type\":\"[F\",\".floats\":\"P4AAAA==\"}",
+        "{\".raw\":0}",
+        "{\".type\":\"[B\",\".raw\":",
         "\"prices\":[",
         "\"weights\":",
         "\"any\":",

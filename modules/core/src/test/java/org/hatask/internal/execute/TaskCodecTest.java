@@ -7,8 +7,13 @@ import java.io.ByteArrayInputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import org.hatask.Delivery;
 import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
@@ -19,6 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.scheduling.annotation.Scheduled;
 
 class TaskCodecTest {
 
@@ -39,6 +45,17 @@ class TaskCodecTest {
 
         @HaTask
         public void nothing() {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public CompletableFuture<Note> store(Note note) {
+            return CompletableFuture.completedFuture(note);
+        }
+
+        @HaTask
+        @Scheduled(cron = Scheduled.CRON_DISABLED)
+        public Note report() {
+            return new Note("");
+        }
     }
 
     private final TaskCodec codec = new TaskCodec(1024 * 1024, List.of(), value -> false, List.of());
@@ -71,6 +88,60 @@ class TaskCodecTest {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessage("closed")
                     .hasStackTraceContaining("Desk.java:7");
+        }
+    }
+
+    @Test
+    @Tag(Fixtures.TAG)
+    void theRawArraysOfEachVersionAreRead() throws Exception {
+        int[] pixels = new Random(1).ints(33).toArray();
+        Object[] arrays = {
+            Arrays.copyOf(new byte[] {1, -2}, 33),
+            Arrays.copyOf(new short[] {1, -2}, 33),
+            pixels,
+            Arrays.copyOf(new long[] {1, -2}, 33),
+            new float[][] {Arrays.copyOf(new float[] {0.1f, Float.NaN}, 33)},
+            Arrays.copyOf(new double[] {0.1, -0.0}, 33),
+            pixels
+        };
+        String current = HexFormat.of().formatHex(codec.writeResult(note, new Note(arrays)));
+
+        for (byte[] hex : Fixtures.ofEachVersion("wire/arrays.hex", current.getBytes(StandardCharsets.UTF_8))) {
+            byte[] message = HexFormat.of().parseHex(new String(hex, StandardCharsets.UTF_8));
+            assertThat(((Note) codec.readResult(note, message)).attachment()).isEqualTo(arrays);
+        }
+    }
+
+    @Test
+    void valuesThatMayBeStoredStayText() {
+        TaskDefinition store = Tasks.of(Desk.class, "store");
+        Note bytes = new Note(new byte[33]);
+
+        assertThat(List.of(
+                        codec.writeArguments(store, new Object[] {bytes}),
+                        codec.writeResult(store, bytes),
+                        codec.writeResult(Tasks.of(Desk.class, "report"), bytes),
+                        codec.writeCheckpoint(note, bytes),
+                        codec.writeStep(note, Note.class, bytes)))
+                .allSatisfy(json -> assertThat(json).asString().contains("[\"" + "A".repeat(44) + "\"]"));
+    }
+
+    @Test
+    void rawArraysAreReadFromALinkAndNeverFromTheStore() {
+        Note bytes = new Note(new byte[33]);
+        byte[] arguments = codec.writeArguments(note, new Object[] {bytes});
+        byte[] result = codec.writeResult(note, bytes);
+
+        // The declaration does not matter, because another version may have written the value.
+        for (TaskDefinition task : List.of(note, Tasks.of(Desk.class, "store"))) {
+            assertThat(codec.readArguments(task, arguments)).hasSize(1);
+            assertThat(codec.readResult(task, result)).isInstanceOf(Note.class);
+            assertThatExceptionOfType(CodecException.class)
+                    .isThrownBy(() -> codec.readStoredArguments(task, new String(arguments, StandardCharsets.UTF_8)))
+                    .withMessageContaining("names an array that is not in the data");
+            assertThatExceptionOfType(TaskResultException.class)
+                    .isThrownBy(() -> codec.readStoredResult(task, new String(result, StandardCharsets.UTF_8)))
+                    .withMessageContaining("names an array that is not in the data");
         }
     }
 
@@ -121,9 +192,9 @@ class TaskCodecTest {
         TaskCodec withDefaultLimit = new TaskCodec(16 * 1024 * 1024, List.of(), value -> false, List.of());
 
         assertThatExceptionOfType(TaskArgumentException.class)
-                .isThrownBy(() -> withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[12_571_000])}))
-                .withMessageContaining("enough for a byte[] of 12570432 bytes");
-        byte[] written = withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[12_570_432])});
+                .isThrownBy(() -> withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[16_761_000])}))
+                .withMessageContaining("enough for a byte[] of 16760576 bytes");
+        byte[] written = withDefaultLimit.writeArguments(note, new Object[] {new Note(new byte[16_760_576])});
         assertThat(withDefaultLimit.readArguments(note, written)).hasSize(1);
     }
 

@@ -556,7 +556,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     private @Nullable Object readResult(TaskRecord record) {
         String json = record.result();
         try {
-            return json == null ? null : codec.readResult(definition(record), json.getBytes(StandardCharsets.UTF_8));
+            return json == null ? null : codec.readStoredResult(definition(record), json);
         } catch (TaskResultException e) {
             // The codec has neither the id of the task nor the node.
             throw new TaskResultException(
@@ -645,7 +645,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
         });
         TaskDefinition task = registry.get().find(original.task()).orElseThrow();
         try {
-            codec.readArguments(task, original.arguments().getBytes(StandardCharsets.UTF_8));
+            codec.readStoredArguments(task, original.arguments());
         } catch (CodecException e) {
             throw new IllegalStateException("The task is unreadable on this node. " + e.getMessage(), e);
         }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
+import java.util.Base64;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes and reads a long {@code double[]} or {@code float[]} as one member of a JSON object, because decimals are slow to print and to
  * parse. The member's value is the big-endian IEEE 754 bits in Base64. Its name gives the type of the numbers, so that a version with
- * another declaration cannot misread the bits.
+ * another declaration cannot misread the bits. This is the form for text; a direct call uses {@link RawArrays}.
  */
 public final class PackedNumbers {
 
@@ -21,7 +22,7 @@ public final class PackedNumbers {
     public static final String FLOATS = ".floats";
 
     /** An array of at most this length is written as decimals, so that people can read and search it. */
-    private static final int MAX_PLAIN_LENGTH = 32;
+    static final int MAX_PLAIN_LENGTH = 32;
 
     private PackedNumbers() {}
 
@@ -46,7 +47,7 @@ public final class PackedNumbers {
     }
 
     /** Returns the array. The parser is at the member's value. */
-    static Object read(JsonParser json) throws IOException {
+    public static Object read(JsonParser json) throws IOException {
         int width = DOUBLES.equals(json.currentName()) ? Double.BYTES : Float.BYTES;
         byte[] bytes = json.hasToken(JsonToken.VALUE_STRING) ? json.getBinaryValue() : null;
         if (bytes == null || bytes.length % width != 0) {
@@ -62,12 +63,20 @@ public final class PackedNumbers {
         return numbers;
     }
 
-    /** Returns the elements as the JSON of a short array has them: a {@code Double}, or a {@code String} for NaN and the infinities. */
-    public static Stream<Object> readElements(JsonParser json) throws IOException {
-        Object array = read(json);
+    /**
+     * Returns the elements as the JSON of a short array has them: a {@code Long}, a {@code Double}, or a {@code String} for NaN and the
+     * infinities. A {@code byte[]} has one element, its Base64.
+     */
+    public static Stream<Object> elements(Object array) {
+        if (array instanceof byte[] bytes) {
+            return Stream.of(Base64.getEncoder().encodeToString(bytes));
+        }
+        IntStream indexes = IntStream.range(0, Array.getLength(array));
+        if (!(array instanceof double[] || array instanceof float[])) {
+            return indexes.mapToObj(i -> Array.getLong(array, i));
+        }
         // The text keeps 0.1f from becoming 0.10000000149011612.
-        return IntStream.range(0, Array.getLength(array))
-                .mapToObj(i -> Double.valueOf(Array.get(array, i).toString()))
+        return indexes.mapToObj(i -> Double.valueOf(Array.get(array, i).toString()))
                 .map(number -> Double.isFinite(number) ? number : number.toString());
     }
 }

@@ -41,7 +41,7 @@ public final class StateReader {
     private static final int UNITS_PER_LEVEL = 20;
 
     private final JsonFactory factory;
-    private final byte[] bytes;
+    private final RawArrays.Input input;
     private final @Nullable String origin;
     private JsonParser json;
     private final ClassRules allowed;
@@ -98,13 +98,13 @@ public final class StateReader {
      *
      * @param origin the node of the stack frames that have no node prefix, or null for the local node
      */
-    public StateReader(JsonFactory factory, byte[] bytes, ClassRules allowed, @Nullable String origin)
+    public StateReader(JsonFactory factory, RawArrays.Input input, ClassRules allowed, @Nullable String origin)
             throws IOException {
         this.factory = factory;
-        this.bytes = bytes;
-        this.json = factory.createParser(bytes);
+        this.input = input;
+        this.json = input.createParser(factory, 0);
         this.allowed = allowed;
-        this.budget = new DecodingBudget(allowed, bytes.length, 1);
+        this.budget = new DecodingBudget(allowed, input.length(), 1);
         this.origin = origin;
     }
 
@@ -266,8 +266,8 @@ public final class StateReader {
         if (StateWriter.REFERENCE.equals(member)) {
             return readReference(position);
         }
-        if (PackedNumbers.isMember(member)) {
-            return readPackedNumbers(position.declared().raw(), number);
+        if (isLongArray(member)) {
+            return readLongArray(position.declared().raw(), number);
         }
         if (!StateWriter.TYPE.equals(member)) {
             Shape shape = position.expectedShape();
@@ -278,8 +278,8 @@ public final class StateReader {
         }
         Shape shape = mayBeRenamed ? readRenamedType(position) : readType(position);
         String next = json.nextFieldName();
-        if (PackedNumbers.isMember(next)) {
-            return readPackedNumbers(shape.type(), number);
+        if (isLongArray(next)) {
+            return readLongArray(shape.type(), number);
         }
         if (shape.hasMembers()) {
             return shape.read(this, number);
@@ -295,14 +295,25 @@ public final class StateReader {
         return value;
     }
 
-    private Object readPackedNumbers(Class<?> expected, int number) throws IOException {
+    /** Returns whether the member of a JSON object holds or names a long array. */
+    public static boolean isLongArray(@Nullable String member) {
+        return RawArrays.MEMBER.equals(member) || PackedNumbers.isMember(member);
+    }
+
+    private Object readLongArray(Class<?> expected, int number) throws IOException {
         json.nextToken();
-        Object array = PackedNumbers.read(json);
+        Object array = RawArrays.MEMBER.equals(json.currentName()) ? readRawArray(number) : PackedNumbers.read(json);
         if (array.getClass() != expected || json.nextToken() != JsonToken.END_OBJECT) {
             throw typeMismatch(expected.getTypeName());
         }
         register(number, array);
         return array;
+    }
+
+    private Object readRawArray(int number) throws IOException {
+        // An array in nested skipped structures may have been read already, and its entry can be read only once.
+        Object known = inTree ? null : objectAt(number);
+        return known != null && known.getClass().isArray() ? known : input.read(json);
     }
 
     private Shape readType(ValuePosition position) throws IOException {
@@ -431,7 +442,7 @@ public final class StateReader {
         int structuresBefore = structureCount;
         long parserOffsetBefore = parserOffset;
         int namesBefore = typeNames.size();
-        try (JsonParser parser = factory.createParser(bytes, offset, bytes.length - offset)) {
+        try (JsonParser parser = input.createParser(factory, offset)) {
             json = parser;
             parserOffset = offset;
             structureCount = number;

@@ -40,6 +40,7 @@ public final class StateWriter {
     public static final class OutputTooLongException extends IOException {}
 
     private final JsonGenerator json;
+    private final RawArrays.Output rawArrays;
     private final BooleanSupplier isTooLong;
     private final ClassRules allowed;
     private final Predicate<Object> isBean;
@@ -62,6 +63,7 @@ public final class StateWriter {
 
     public StateWriter(
             JsonGenerator json,
+            RawArrays.Output rawArrays,
             BooleanSupplier isTooLong,
             ClassRules allowed,
             Predicate<Object> isBean,
@@ -69,6 +71,7 @@ public final class StateWriter {
             @Nullable UnaryOperator<Object> substitute) {
         this.substitute = substitute;
         this.json = json;
+        this.rawArrays = rawArrays;
         this.isTooLong = isTooLong;
         this.allowed = allowed;
         this.isBean = isBean;
@@ -226,7 +229,10 @@ public final class StateWriter {
         Integer earlierNumber = shape.hasIdentity() ? numbersByObject.putIfAbsent(value, structureCount) : null;
         if (earlierNumber != null) {
             writeReference(earlierNumber, position, shape, isTypeImplied);
-        } else if (isTypeImplied && !shape.hasMembers() && !PackedNumbers.isPacked(value)) {
+        } else if (isTypeImplied
+                && !shape.hasMembers()
+                && !rawArrays.accepts(value)
+                && !PackedNumbers.isPacked(value)) {
             shape.write(this, value);
         } else {
             startObject();
@@ -237,6 +243,8 @@ public final class StateWriter {
                 errorDepth += errorDepthIncrement;
                 shape.write(this, value);
                 errorDepth -= errorDepthIncrement;
+            } else if (rawArrays.accepts(value)) {
+                rawArrays.write(json, value);
             } else if (PackedNumbers.isPacked(value)) {
                 PackedNumbers.write(json, value);
             } else {

@@ -3,6 +3,8 @@ package org.hatask.internal.codec.jdk;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.NumberInput;
+import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.File;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -112,12 +114,12 @@ public final class JdkValues {
         integer(Short.class, Short.MIN_VALUE, Short.MAX_VALUE, number -> (short) number);
         integer(Integer.class, Integer.MIN_VALUE, Integer.MAX_VALUE, number -> (int) number);
         integer(Long.class, Long.MIN_VALUE, Long.MAX_VALUE, number -> number);
-        scalar(Float.class, JsonGenerator::writeNumber, json -> unrounded(json.getText(), Float::valueOf));
+        scalar(Float.class, JsonGenerator::writeNumber, json -> parseFloat(json.getText()));
         scalar(
                 Double.class,
                 JsonGenerator::writeNumber,
                 json -> json.hasToken(JsonToken.VALUE_NUMBER_FLOAT)
-                        ? Double.valueOf(json.getText())
+                        ? Double.valueOf(json.getDoubleValue())
                         : unrounded(json.getText(), Double::valueOf));
         bigNumber(BigInteger.class, BigInteger::new);
         bigNumber(BigDecimal.class, BigDecimal::new);
@@ -323,6 +325,14 @@ public final class JdkValues {
             }
             return narrow.apply(json.getLongValue());
         });
+    }
+
+    private static Float parseFloat(String text) {
+        float number = NumberInput.parseFloat(text, /* useFastParser= */ true);
+        // Prints as the writer does, because Float.toString of JDK 17 can give other digits.
+        boolean isExact =
+                NumberOutput.toString(number, /* useFastWriter= */ true).equals(text);
+        return isExact ? Float.valueOf(number) : unrounded(text, Float::valueOf);
     }
 
     /** Parses a floating-point number, which another version may have declared with a more precise type. */

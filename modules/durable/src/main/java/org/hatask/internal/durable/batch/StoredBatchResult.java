@@ -1,7 +1,6 @@
 package org.hatask.internal.durable.batch;
 
 import java.lang.reflect.Modifier;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -138,7 +137,6 @@ public final class StoredBatchResult implements BatchResult {
         if (json == null || json.isEmpty()) {
             return null;
         }
-        byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
         try {
             TaskDefinition declared = registry.find(task.task())
                     .filter(found -> found.signature().resultType() != void.class
@@ -151,11 +149,11 @@ public final class StoredBatchResult implements BatchResult {
                             task.id(),
                             task.lastNode(),
                             null));
-            return codec.readResult(declared, bytes);
+            return codec.readStoredResult(declared, json);
         } catch (TaskResultException e) {
             if (describesResult(type)) {
                 try {
-                    return codec.readResultAs(then, task.task(), bytes, type);
+                    return codec.readResultAs(then, task.task(), json, type);
                 } catch (TaskResultException other) {
                     e.addSuppressed(other);
                 }
@@ -272,7 +270,7 @@ public final class StoredBatchResult implements BatchResult {
         TaskDefinition task =
                 registry.find(child.task()).orElseThrow(() -> UnreadableTaskException.forUnknownTask(child.task()));
         try {
-            return Arrays.asList(codec.readArguments(task, child.arguments().getBytes(StandardCharsets.UTF_8)));
+            return Arrays.asList(codec.readStoredArguments(task, child.arguments()));
         } catch (CodecException e) {
             throw new UnreadableTaskException(e);
         }

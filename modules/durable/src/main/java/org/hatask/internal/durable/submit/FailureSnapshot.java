@@ -77,8 +77,8 @@ public record FailureSnapshot(
             return null;
         }
         TaskDefinition failed = registry.find(task).orElseThrow(() -> UnreadableTaskException.forUnknownTask(task));
-        return Collections.unmodifiableList(Arrays.<@Nullable Object>asList(
-                codec.readArguments(failed, arguments.getBytes(StandardCharsets.UTF_8))));
+        return Collections.unmodifiableList(
+                Arrays.<@Nullable Object>asList(codec.readStoredArguments(failed, arguments)));
     }
 
     /** Returns null for an unreadable exception, because the message still describes the failure. */

@@ -1,6 +1,5 @@
 package org.hatask.internal.durable.worker;
 
-import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -287,7 +286,7 @@ public final class AttemptRunner {
         String json = record.arguments();
         return record.failureOf() != null
                 ? new Object[] {FailureSnapshot.read(json, registry, codec)}
-                : codec.readArguments(task, json.getBytes(StandardCharsets.UTF_8));
+                : codec.readStoredArguments(task, json);
     }
 
     private void noteFailure(ClaimedTask claimed, Outcome.Failed failed, @Nullable Outcome judged) {

@@ -192,8 +192,8 @@ class RowFuzz {
         context.trace().headers();
         CONTEXT.restore(context.values());
         CONTEXT.clear();
-        decode(task.arguments(), json -> Tasks.CODEC.readArguments(TASK, json)[0]);
-        decode(task.result(), json -> Tasks.CODEC.readResult(TASK, json));
+        decode(task.arguments(), json -> Tasks.CODEC.readStoredArguments(TASK, new String(json, UTF_8))[0]);
+        decode(task.result(), json -> Tasks.CODEC.readStoredResult(TASK, new String(json, UTF_8)));
         decode(task.result(), json -> Tasks.CODEC.readCheckpoint(TASK, json, Object.class));
         decode(
                 task.failure() == null ? null : task.failure().error(),
