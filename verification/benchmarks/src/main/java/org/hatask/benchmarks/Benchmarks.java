@@ -1,6 +1,8 @@
 package org.hatask.benchmarks;
 
 import java.util.Arrays;
+import org.hatask.benchmarks.arrays.ArraysBenchmark;
+import org.hatask.benchmarks.arrays.ArraysNode;
 import org.hatask.benchmarks.calls.CallsBenchmark;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.MixedBenchmark;
@@ -36,6 +38,7 @@ public final class Benchmarks {
               mixed       latency of short calls while long and large calls are running, and recovery from overload
               web         HTTP load on controllers that call tasks, compared with the same methods without the annotation
               compute     one request that spreads a computation over two nodes, compared with eight threads on one node
+              arrays      CPU time of a round trip of a large array, compared with Java serialization over HTTP
               slots       a fan-out beside a weak node, while a node starts, and with empty methods over a slow link
               node-death  failed and delayed calls when one of three servers is killed
               takeover    time without a master after the master is killed, frozen or stopped
@@ -61,6 +64,7 @@ public final class Benchmarks {
                 case "mixed" -> MixedBenchmark.run(new Arguments(rest));
                 case "web" -> WebBenchmark.run(new Arguments(rest));
                 case "compute" -> ComputeBenchmark.run(new Arguments(rest));
+                case "arrays" -> ArraysBenchmark.run(new Arguments(rest));
                 case "slots" -> SlotsBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));
                 case "durable" -> DurableBenchmark.run(new Arguments(rest));
@@ -74,6 +78,7 @@ public final class Benchmarks {
                 case "durable-node" -> DurableProcess.run(rest);
                 case "ledger-node" -> LedgerNode.serve(rest[0], rest[1], rest[2]);
                 case "web-node" -> WebNode.serve(Integer.parseInt(rest[0]), rest[1], rest[2]);
+                case "arrays-node" -> ArraysNode.serve(Integer.parseInt(rest[0]), rest[1]);
                 case "slots-node" -> SlotsNode.serve();
                 case "nodes" -> NodeHostProcess.serve(Integer.parseInt(rest[0]));
                 case "zookeeper" -> CountingZooKeeper.serve();

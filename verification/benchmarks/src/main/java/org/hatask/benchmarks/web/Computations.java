@@ -4,7 +4,6 @@ import java.lang.ref.Reference;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.hatask.HaTask;
-import org.hatask.Role;
 
 /** The tasks of {@link ComputeBenchmark}. The control calls an instance that is not a bean, so the annotations have no effect there. */
 class Computations {
@@ -35,10 +34,5 @@ class Computations {
     public CompletableFuture<Void> computeWithTimeout() {
         work.compute(200);
         return CompletableFuture.completedFuture(null);
-    }
-
-    @HaTask(role = Role.MASTER)
-    public double[] echo(double[] numbers) {
-        return numbers;
     }
 }

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.TimeUnit;
 import org.apache.curator.test.TestingServer;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Benchmarks;
@@ -23,28 +22,25 @@ import org.hatask.support.process.FreePorts;
 
 /**
  * Measures one request that starts many calls, on two nodes with one core each. The control runs the same methods on eight threads of one
- * of these nodes. Also measures the round trip of a long array, beside Java serialization over HTTP.
+ * of these nodes.
  */
 public final class ComputeBenchmark implements AutoCloseable {
 
-    private static final List<String> SCENARIOS = List.of("memory", "connections", "timeout", "array");
+    private static final List<String> SCENARIOS = List.of("memory", "connections", "timeout");
     private static final List<String> BEANS = List.of(WebNode.PLAIN, WebNode.TASKS);
     private static final List<String> COLUMNS =
             List.of("seconds", "failed calls", "slowest other page, ms", "failed pages", "lost master roles");
-    private static final List<String> CALLERS = List.of("from the other node", "from the master");
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<ChildProcess> nodes = new ArrayList<>();
     private final List<Integer> ports = new ArrayList<>();
     private final Rounds fanOuts = new Rounds();
-    private final Rounds roundTrips = new Rounds();
 
     private ComputeBenchmark() {}
 
     public static void run(Arguments arguments) throws Exception {
         int rounds = arguments.number("rounds", 1, 1);
         int calls = arguments.number("calls", 200, 1);
-        int warmUpSeconds = arguments.number("warm-up-seconds", 10, 0);
         List<String> scenarios = WebBenchmark.select(arguments, "scenarios", SCENARIOS);
         List<String> javaOptions = Arguments.words("-Xms1g -Xmx1g " + arguments.text("java-options", ""));
         arguments.rejectUnknownOptions();
@@ -55,7 +51,6 @@ public final class ComputeBenchmark implements AutoCloseable {
             for (String scenario : scenarios) {
                 for (int round = 0; round < rounds; round++) {
                     switch (scenario) {
-                        case "array" -> benchmark.measureRoundTrips(warmUpSeconds);
                         case "connections" -> benchmark.measureFanOut(scenario, BEANS, 2 * calls);
                         // The control has no timeout.
                         case "timeout" -> benchmark.measureFanOut(scenario, List.of(WebNode.TASKS), calls);
@@ -114,22 +109,6 @@ public final class ComputeBenchmark implements AutoCloseable {
         }
     }
 
-    private void measureRoundTrips(int warmUpSeconds) throws InterruptedException {
-        int master = get(ports.get(0), "/is-master") == 1 ? 0 : 1;
-        List<Integer> callerPorts = List.of(ports.get(1 - master), ports.get(master));
-        for (String bean : BEANS) {
-            String path = "/round-trips/" + bean + "/to/" + ports.get(master);
-            long warmUpEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUpSeconds);
-            while (System.nanoTime() - warmUpEnd < 0) {
-                callerPorts.forEach(port -> get(port, path));
-            }
-            ChildProcess.awaitCompilersIdle(nodes);
-            for (int i = 0; i < CALLERS.size(); i++) {
-                roundTrips.add(bean, CALLERS.get(i), get(callerPorts.get(i), path) / 1e6);
-            }
-        }
-    }
-
     private static long get(int port, String path) {
         try (InputStream body =
                 URI.create("http://127.0.0.1:" + port + path).toURL().openStream()) {
@@ -150,7 +129,6 @@ public final class ComputeBenchmark implements AutoCloseable {
                 List.of("times as fast as the control"),
                 (scenario, column) ->
                         fanOuts.ratio(scenario + ", " + WebNode.PLAIN, scenario + ", " + WebNode.TASKS, "seconds"));
-        Rounds.print("round trip of the array, ms", "%.1f", roundTrips.subjects(), CALLERS, roundTrips::median);
     }
 
     @Override

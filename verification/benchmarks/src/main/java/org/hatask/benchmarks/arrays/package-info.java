@@ -1,0 +1,2 @@
+/** Measures the round trip of large arrays. */
+package org.hatask.benchmarks.arrays;
