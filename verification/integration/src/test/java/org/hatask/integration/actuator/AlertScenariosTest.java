@@ -70,6 +70,7 @@ class AlertScenariosTest {
             database.restart();
 
             // The first member dies. The next one reports that, and stops while its request hangs.
+            awaitOpenAlert(cluster);
             chat.hangsOnce.set(true);
             cluster.kill("n1");
             await().atMost(Duration.ofMinutes(2)).untilFalse(chat.hangsOnce);
@@ -91,7 +92,7 @@ class AlertScenariosTest {
         }
     }
 
-    /** Gives the nodes the time that a real deployment takes: each has seen the failure, and one has taken its alert over. */
+    /** Waits until one member lists the alert, and every node has had two checks of its status to read that. */
     private static void awaitOpenAlert(HaTestCluster cluster) {
         await().atMost(Duration.ofMinutes(2))
                 .during(Duration.ofSeconds(11))

@@ -372,6 +372,15 @@ class StandstillDetectorTest {
     }
 
     @Test
+    void anOrderIsNoReasonWhileNoNodeMayRunTheTask() {
+        cluster.setMembers(List.of(), OperatorCommands.NONE);
+        submit("book", "earlier", Duration.ofHours(1));
+        submit("book", "ordered");
+
+        assertThat(stalledAfter(90)).containsExactly("ordered");
+    }
+
+    @Test
     void aKeyThatWaitsForItsTurnIsNotReportedWhileOtherTasksOfItsNameEnd() {
         ActivityRecorder activity = new ActivityRecorder(store, Map::of, System::nanoTime);
         submit("book", "a");
