@@ -61,7 +61,8 @@ public record Diagnosis(List<Account> accounts) {
      * The evidence against a task, or against a node that runs the task.
      *
      * @param points from zero to the threshold
-     * @param waitingFailures the failures of a node that wait for calls on other nodes, with which they can be compared
+     * @param waitingFailures the failures that are no points yet. Those of a node wait for calls on other nodes, and those of a burst
+     *     wait for failed retries
      * @param falling whether the last round with calls has lowered the points
      * @param rounds the rounds since the last failure, or since the recovery. Is not published, so that time alone causes no write
      * @param how how the task has failed last, as a phrase that follows its name

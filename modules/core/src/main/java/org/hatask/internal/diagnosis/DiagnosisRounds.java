@@ -160,8 +160,10 @@ public final class DiagnosisRounds {
             // The points of another node can last for ever, for example if it is drained, and must cause no writes
             // here.
             boolean isAffected = owner.node() == null || owner.is(self);
+            boolean needsRetries =
+                    (isAffected && account.hasConcern()) || (owner.node() == null && account.waitingFailures() > 0);
             if ((hasCalls && (account.waitingFailures() > 0 || (isAffected && account.points() > 0)))
-                    || (isAffected && account.hasConcern() && counts.failedRetries() > 0)) {
+                    || (needsRetries && counts.failedRetries() > 0)) {
                 return true;
             }
         }

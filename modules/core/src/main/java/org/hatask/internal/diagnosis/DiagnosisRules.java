@@ -128,6 +128,7 @@ final class DiagnosisRules {
     private void weighTask(String task, Map<String, Counts> byIncarnation) {
         Evidence sum = evidence(Owner.ofTask(task));
         int stuckNodes = 0;
+        double failedRetries = 0;
         for (Node node : members) {
             Counts counts = byIncarnation.get(node.incarnation());
             if (counts == null
@@ -136,6 +137,7 @@ final class DiagnosisRules {
             }
             sum.successes += counts.successes();
             sum.failures += counts.failures();
+            failedRetries += counts.failedRetries();
             // One overdue call may be a long one, so a hang needs two nodes, or two calls if there is no other node.
             stuckNodes += Math.min(counts.stuckCalls(), counts.sole() ? 2 : 1);
             if (counts.how() != null) {
@@ -143,6 +145,12 @@ final class DiagnosisRules {
                 sum.failedOn.add(node.id());
             }
         }
+        // The failures of a burst that one round cannot count wait for their retries to fail too. A success refutes them.
+        double waiting = sum.successes > 0 ? 0 : account(Owner.ofTask(task)).waitingFailures();
+        double confirmed = Math.min(waiting, failedRetries);
+        sum.failures += confirmed;
+        double excess = Math.max(0, sum.failures - POINTS_PER_SUCCESS * sum.successes - CALLS_PER_ROUND);
+        sum.waitingFailures = Math.min(waiting - confirmed + excess, TASK_THRESHOLD);
         sum.failures += stuckNodes >= 2 ? CALLS_PER_ROUND : 0;
     }
 

@@ -66,6 +66,24 @@ class DiagnosisRulesTest {
     }
 
     @Test
+    void theFailuresOfABurstCountWhileItsRetriesFailAndNothingSucceeds() {
+        Counts burst = new Counts(0, 60, 0, 0, false, "fails");
+        Counts retries = new Counts(0, 0, 60, 0, false, "fails");
+        play(1, "mail", burst);
+        assertThat(play(100, "mail")).isEmpty();
+        assertThat(play(6, "mail", retries)).containsExactly("mail null FAILING");
+
+        table = Diagnosis.NONE;
+        play(1, "mail", burst);
+        play(1, "mail", WORKS_ONCE);
+        assertThat(play(100, "mail", retries)).isEmpty();
+
+        table = Diagnosis.NONE;
+        play(2, "mail", FAILS);
+        assertThat(play(100, "mail", retries)).as("ten poison tasks").isEmpty();
+    }
+
+    @Test
     void aRareTaskRecoversFiveMinutesAfterItsLastFailureIfItHasSucceededSince() {
         play(7, "mail", FAILS, FAILS);
 

@@ -271,7 +271,8 @@ final class AlertQueue {
             return false;
         }
         Concern incident = concernsById.get(Finding.idOfFailingTask(task));
-        return (status.diagnosis().suspects(task) && now - concern.firstSeenAt < DIAGNOSIS_WAIT)
+        // A stopping node does not report the incident, but still reports its own symptoms.
+        return !status.isComplete() || (status.diagnosis().suspects(task) && now - concern.firstSeenAt < DIAGNOSIS_WAIT)
                 || (incident != null && (incident.state == State.NEW || incident.state == State.OPEN));
     }
 

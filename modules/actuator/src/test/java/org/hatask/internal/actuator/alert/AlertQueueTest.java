@@ -337,6 +337,16 @@ class AlertQueueTest {
     }
 
     @Test
+    void aStoppingNodeSendsNoSymptomAlthoughItNoLongerReportsTheFailingTask() {
+        Finding symptom = aboutMail(Runbook.TASK_NOT_STOPPING, Severity.WARNING);
+        diagnosis = mailIs(Diagnosis.State.FAILING, 20);
+        during(600, symptom, aboutMail(Runbook.TASK_FAILING, Severity.WARNING));
+        phase = NodePhase.STOPPING;
+
+        assertThat(during(60, symptom)).isEmpty();
+    }
+
+    @Test
     void aSymptomWaitsOnlyThreeMinutesForTheDiagnosis() {
         diagnosis = mailIs(Diagnosis.State.SUSPECT, 1);
 

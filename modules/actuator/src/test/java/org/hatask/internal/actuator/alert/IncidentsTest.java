@@ -166,6 +166,14 @@ class IncidentsTest {
                         .callsEndAfter(MINUTE)
                         .at(4 * MINUTE, (cluster, task) -> cluster.deploy(true, true))
                         .staysNamed(),
+                new Incident("60 stored tasks at once keep retrying", STORED_FOR_DAYS, 10 * MINUTE, THROW)
+                        .callsEndAfter(0)
+                        .at(SECOND, (cluster, task) -> {
+                            for (int i = 0; i < 60; i++) {
+                                cluster.call(task, Run.taking(MILLI));
+                            }
+                        })
+                        .namedWithin(480),
                 taskThrows("all throw, standalone", PLAIN, 4 * MINUTE, THROW)
                         .standalone()
                         .oneMessageAndItsEnd(),
