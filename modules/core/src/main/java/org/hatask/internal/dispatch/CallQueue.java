@@ -237,7 +237,8 @@ final class CallQueue {
          */
         List<Node> withRoom(List<Node> nodes, Set<String> leftNodes, long now) {
             synchronized (CallQueue.this) {
-                // Places reopen only when no node has room, because a good node with one slot is idle between two calls.
+                // Places reopen only when no node has room, because a good node with one slot is idle between two
+                // calls.
                 if (nodes.stream().noneMatch(node -> hasRoom(node, now))) {
                     NodeWindow.reopenUnlessBetterElsewhere(windows.values(), now);
                 }

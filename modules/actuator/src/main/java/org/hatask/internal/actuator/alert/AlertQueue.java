@@ -272,7 +272,8 @@ final class AlertQueue {
         }
         Concern incident = concernsById.get(Finding.idOfFailingTask(task));
         // A stopping node does not report the incident, but still reports its own symptoms.
-        return !status.isComplete() || (status.diagnosis().suspects(task) && now - concern.firstSeenAt < DIAGNOSIS_WAIT)
+        return !status.isComplete()
+                || (status.diagnosis().suspects(task) && now - concern.firstSeenAt < DIAGNOSIS_WAIT)
                 || (incident != null && (incident.state == State.NEW || incident.state == State.OPEN));
     }
 

@@ -1,11 +1,11 @@
 package org.hatask.internal.actuator.status;
 
-import java.util.Objects;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 
 /**

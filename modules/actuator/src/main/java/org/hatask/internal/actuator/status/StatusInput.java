@@ -1,6 +1,5 @@
 package org.hatask.internal.actuator.status;
 
-import org.hatask.internal.cluster.NodeLinks;
 import java.time.Instant;
 import java.util.EnumSet;
 import java.util.List;
@@ -15,6 +14,7 @@ import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Coordination.CoordinationStatus;
 import org.hatask.internal.cluster.Diagnosis;
 import org.hatask.internal.cluster.MissingLabels;
+import org.hatask.internal.cluster.NodeLinks;
 import org.hatask.internal.cluster.RoleRule;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.durable.watch.DurableStatus;
