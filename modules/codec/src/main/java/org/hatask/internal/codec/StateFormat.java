@@ -186,7 +186,7 @@ public final class StateFormat {
         private final ValuePosition[] positions;
         private final AllowedClasses allowed;
         private final boolean isForStore;
-        private final boolean hasRawArrays;
+        private final boolean allowsRawArrays;
         private final Layout layout;
 
         private Values(
@@ -197,16 +197,16 @@ public final class StateFormat {
             declared.addAll(types.values());
             this.allowed = new AllowedClasses(shapes, loader, roots, DeclaredTypeScanner.classes(shapes, declared));
             this.isForStore = false;
-            this.hasRawArrays = false;
+            this.allowsRawArrays = false;
             this.layout = new Layout.Fixed();
         }
 
-        private Values(Values original, boolean isForStore, boolean hasRawArrays, Layout layout) {
+        private Values(Values original, boolean isForStore, boolean allowsRawArrays, Layout layout) {
             this.names = original.names;
             this.positions = original.positions;
             this.allowed = original.allowed;
             this.isForStore = isForStore;
-            this.hasRawArrays = hasRawArrays;
+            this.allowsRawArrays = allowsRawArrays;
             this.layout = layout;
         }
 
@@ -224,7 +224,7 @@ public final class StateFormat {
         }
 
         public Values with(Layout layout) {
-            return new Values(this, isForStore, hasRawArrays, layout);
+            return new Values(this, isForStore, allowsRawArrays, layout);
         }
 
         /**
@@ -302,7 +302,7 @@ public final class StateFormat {
                 boolean escapeNonAscii)
                 throws IOException {
             ByteArrayBuilder bytes = new ByteArrayBuilder(256);
-            RawArrays.Output rawArrays = new RawArrays.Output(hasRawArrays);
+            RawArrays.Output rawArrays = new RawArrays.Output(allowsRawArrays);
             BooleanSupplier isTooLong = () -> bytes.size() + rawArrays.length() > maxLength;
             StateWriter writer;
             try (JsonGenerator json = factory.createGenerator(bytes)) {
@@ -397,7 +397,7 @@ public final class StateFormat {
         }
 
         private RawArrays.Input input(byte[] json) throws ValueCodecException {
-            return new RawArrays.Input(json, hasRawArrays);
+            return new RawArrays.Input(json, allowsRawArrays);
         }
 
         private void readInto(@Nullable Object[] values, StateReader reader, byte[] json) throws IOException {
@@ -516,7 +516,7 @@ public final class StateFormat {
             if (e instanceof StateWriter.OutputTooLongException) {
                 // The names around the array need some room, and Base64 takes four characters for three bytes.
                 int room = Math.max(0, maxLength - 256);
-                String capacity = hasRawArrays
+                String capacity = allowsRawArrays
                         ? room + " bytes, an int[] of " + room / Integer.BYTES + " or a long[] of " + room / Long.BYTES
                                 + " elements"
                         : room / 4 * 3 + " bytes";

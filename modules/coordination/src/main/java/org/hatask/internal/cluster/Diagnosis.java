@@ -18,7 +18,7 @@ public record Diagnosis(List<Account> accounts) {
 
     private static final int MAX_NODES = 10;
 
-    /** What the points of an account have shown. */
+    /** The result of an account's points. */
     public enum State {
         /** The points have not reached the threshold. */
         SUSPECT,

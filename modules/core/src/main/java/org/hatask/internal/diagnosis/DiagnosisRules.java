@@ -49,7 +49,7 @@ final class DiagnosisRules {
     /** Keeps the member record small. */
     private static final int MAX_ACCOUNTS = 200;
 
-    /** What one round adds to one account. */
+    /** The calls of one round that count for one account. */
     private static final class Evidence {
 
         double successes;

@@ -197,13 +197,13 @@ public final class DurableTasks implements HaTasks, DurableCalls {
 
     /** Serializes the arguments and deserializes them as a test, so that arguments that no node could read are never stored. */
     private String serializeArguments(TaskDefinition task, @Nullable Object[] arguments) {
-        byte[] json = codec.writeArguments(task, arguments);
+        String json = new String(codec.writeArguments(task, arguments), StandardCharsets.UTF_8);
         try {
-            codec.readArguments(task, json);
+            codec.readStoredArguments(task, json);
         } catch (CodecException e) {
             throw new TaskArgumentException(String.valueOf(e.getMessage()), task.name(), e);
         }
-        return new String(json, StandardCharsets.UTF_8);
+        return json;
     }
 
     private final class PreparedSubmission implements TaskSubmission {

@@ -3,7 +3,7 @@ package org.hatask.internal.actuator.status;
 import java.util.Map;
 
 /**
- * What this node needs from the nodes that accept tasks. {@link MissingWorkers} reads the stored tasks that wait from the standstill.
+ * Describes the work of this node that needs a node which accepts tasks. {@link MissingWorkers} reads the stored tasks that wait from the standstill.
  *
  * @param hasSchedules whether the application declares a schedule that runs once in the cluster
  * @param hasWaitingCalls whether direct calls wait for a task that no member may run

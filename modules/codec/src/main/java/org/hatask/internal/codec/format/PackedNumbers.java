@@ -3,6 +3,7 @@ package org.hatask.internal.codec.format;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.lang.reflect.Array;
 import java.nio.ByteBuffer;
@@ -75,8 +76,10 @@ public final class PackedNumbers {
         if (!(array instanceof double[] || array instanceof float[])) {
             return indexes.mapToObj(i -> Array.getLong(array, i));
         }
-        // The text keeps 0.1f from becoming 0.10000000149011612.
-        return indexes.mapToObj(i -> Double.valueOf(Array.get(array, i).toString()))
+        // The text keeps 0.1f from becoming 0.10000000149011612, and has the digits that the writer prints.
+        return indexes.mapToObj(i -> array instanceof float[] floats
+                        ? Double.parseDouble(NumberOutput.toString(floats[i], /* useFastWriter= */ true))
+                        : Array.getDouble(array, i))
                 .map(number -> Double.isFinite(number) ? number : number.toString());
     }
 }
