@@ -40,8 +40,12 @@ public final class DiagnosisRounds {
             .thenComparing(node -> node.work().diagnosis() == null)
             .thenComparing(Node.OLDEST_FIRST);
 
+    /** In a larger cluster, a node collects its counts for several rounds, because every member reads each write. */
+    private static final int WRITERS_PER_ROUND = 10;
+
     private final TaskCounter counter;
     private long roundEnd;
+    private long roundNumber;
     private @Nullable Round ownRound;
     private Diagnosis table = Diagnosis.NONE;
 
@@ -75,7 +79,10 @@ public final class DiagnosisRounds {
         }
         if (now - roundEnd >= 0) {
             roundEnd += DiagnosisRules.ROUND.toNanos() * (1 + (now - roundEnd) / DiagnosisRules.ROUND.toNanos());
-            endOwnRound(view, connected, running, now);
+            roundNumber++;
+            if (isTurnToWrite(view)) {
+                endOwnRound(view, connected, running, now);
+            }
             if (isPublisher || other.map(node -> node.work().diagnosis()).isEmpty()) {
                 List<Node> members = Stream.concat(view.otherMembers(), Stream.of(self))
                         .sorted(Comparator.comparing(Node::id))
@@ -120,6 +127,12 @@ public final class DiagnosisRounds {
                     setTable(found);
                     newCounts.clear();
                 });
+    }
+
+    private boolean isTurnToWrite(ClusterView view) {
+        int rounds = 1 + Math.max(0, view.members().size() - 1) / WRITERS_PER_ROUND;
+        // Nodes that have started together must not write in the same round.
+        return (roundNumber + view.members().stream().takeWhile(node -> !node.isSameProcessAs(view.self())).count()) % rounds == 0;
     }
 
     private void endOwnRound(ClusterView view, boolean connected, List<StartedAttempt> running, long now) {

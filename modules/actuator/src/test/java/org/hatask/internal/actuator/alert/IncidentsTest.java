@@ -174,6 +174,12 @@ class IncidentsTest {
                             }
                         })
                         .namedWithin(480),
+                taskThrows("all throw, 30 nodes", PLAIN, 3 * MINUTE, THROW)
+                        .nodes(30)
+                        .callsPerSecond(10)
+                        .at(2 * MINUTE, (cluster, task) -> cluster.writes = 0)
+                        // Two minutes follow, in which each node also withdraws its mark.
+                        .expect("about one write a second", play -> play.cluster.writes <= 210),
                 taskThrows("all throw, standalone", PLAIN, 4 * MINUTE, THROW)
                         .standalone()
                         .oneMessageAndItsEnd(),
