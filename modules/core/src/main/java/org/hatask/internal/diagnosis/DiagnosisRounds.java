@@ -132,7 +132,12 @@ public final class DiagnosisRounds {
     private boolean isTurnToWrite(ClusterView view) {
         int rounds = 1 + Math.max(0, view.members().size() - 1) / WRITERS_PER_ROUND;
         // Nodes that have started together must not write in the same round.
-        return (roundNumber + view.members().stream().takeWhile(node -> !node.isSameProcessAs(view.self())).count()) % rounds == 0;
+        return (roundNumber
+                                + view.members().stream()
+                                        .takeWhile(node -> !node.isSameProcessAs(view.self()))
+                                        .count())
+                        % rounds
+                == 0;
     }
 
     private void endOwnRound(ClusterView view, boolean connected, List<StartedAttempt> running, long now) {
