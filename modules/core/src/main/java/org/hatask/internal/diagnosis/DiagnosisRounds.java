@@ -4,9 +4,11 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
@@ -40,7 +42,7 @@ public final class DiagnosisRounds {
             .thenComparing(node -> node.work().diagnosis() == null)
             .thenComparing(Node.OLDEST_FIRST);
 
-    /** In a larger cluster, a node collects its counts for several rounds, because every member reads each write. */
+    /** If more nodes run a task, each collects its counts for several rounds, because every member reads each write. */
     private static final int WRITERS_PER_ROUND = 10;
 
     private final TaskCounter counter;
@@ -80,7 +82,7 @@ public final class DiagnosisRounds {
         if (now - roundEnd >= 0) {
             roundEnd += DiagnosisRules.ROUND.toNanos() * (1 + (now - roundEnd) / DiagnosisRules.ROUND.toNanos());
             roundNumber++;
-            if (isTurnToWrite(view)) {
+            if (!connected || isTurnToWrite(view, running)) {
                 endOwnRound(view, connected, running, now);
             }
             if (isPublisher || other.map(node -> node.work().diagnosis()).isEmpty()) {
@@ -129,20 +131,24 @@ public final class DiagnosisRounds {
                 });
     }
 
-    private boolean isTurnToWrite(ClusterView view) {
-        int rounds = 1 + Math.max(0, view.members().size() - 1) / WRITERS_PER_ROUND;
+    /** The task with the fewest nodes sets the pace, because no other nodes report that task in the rounds between. */
+    private boolean isTurnToWrite(ClusterView view, List<StartedAttempt> running) {
+        long otherWriters = counter.activeTasks(running).stream()
+                .mapToLong(task -> countOtherNodes(view, task))
+                .min()
+                .orElse(0);
+        long roundsPerWrite = 1 + otherWriters / WRITERS_PER_ROUND;
         // Nodes that have started together must not write in the same round.
-        return (roundNumber
-                                + view.members().stream()
-                                        .takeWhile(node -> !node.isSameProcessAs(view.self()))
-                                        .count())
-                        % rounds
-                == 0;
+        long position = view.members().stream()
+                .takeWhile(node -> !node.isSameProcessAs(view.self()))
+                .count();
+        return (roundNumber + position) % roundsPerWrite == 0;
     }
 
     private void endOwnRound(ClusterView view, boolean connected, List<StartedAttempt> running, long now) {
         Map<String, Counts> tasks = new HashMap<>();
-        counter.endRound(running, task -> !connected || isSole(view, task), now).forEach((task, counts) -> {
+        Predicate<TaskDefinition> isSole = task -> !connected || countOtherNodes(view, task) == 0;
+        counter.endRound(running, isSole, now).forEach((task, counts) -> {
             if (tasks.size() < WorkReport.MAX_TASKS && isWorthAWrite(view.self(), task, counts)) {
                 tasks.put(task.name(), counts);
             }
@@ -153,13 +159,17 @@ public final class DiagnosisRounds {
         }
     }
 
-    private static boolean isSole(ClusterView view, TaskDefinition task) {
+    /** Counts the other nodes that may run the task now. */
+    private static long countOtherNodes(ClusterView view, TaskDefinition task) {
         if (task.placement().role() != Role.MASTER) {
-            return EligibleNodes.others(view, task).findAny().isEmpty();
+            return EligibleNodes.others(view, task).count();
         }
         return view.assignment().groups().getOrDefault(task.placement().group(), List.of()).stream()
-                .noneMatch(partition ->
-                        partition.master() != null && !partition.master().is(view.self()));
+                .map(partition -> partition.master())
+                .filter(master -> master != null && !master.is(view.self()))
+                .map(master -> Objects.requireNonNull(master).nodeId())
+                .distinct()
+                .count();
     }
 
     /** Returns whether the counts can change the table. */

@@ -180,6 +180,8 @@ class IncidentsTest {
                         .at(2 * MINUTE, (cluster, task) -> cluster.writes = 0)
                         // Two minutes follow, in which each node also withdraws its mark.
                         .expect("about one write a second", play -> play.cluster.writes <= 210),
+                taskThrows("all throw, MASTER task, 30 nodes", MASTER, 3 * MINUTE, THROW)
+                        .nodes(30),
                 taskThrows("all throw, standalone", PLAIN, 4 * MINUTE, THROW)
                         .standalone()
                         .oneMessageAndItsEnd(),
