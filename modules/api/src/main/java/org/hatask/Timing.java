@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Determines the scheduled times of a schedule. Exactly one of {@code cron}, {@code rate}, {@code delay} and {@code period} is not null.
- * Create an instance with {@link #cron(String, ZoneId)}, {@link #atRate}, {@link #withDelay} or {@link #every}. Instances are immutable,
+ * Create an instance with {@link #cron(String, ZoneId)}, {@link #fixedRate}, {@link #fixedDelay} or {@link #every}. Instances are immutable,
  * and truncate their times to milliseconds.
  */
 public interface Timing {
@@ -80,7 +80,7 @@ public interface Timing {
      *
      * @throws IllegalArgumentException if the interval is below one millisecond
      */
-    static Timing atRate(Duration rate) {
+    static Timing fixedRate(Duration rate) {
         return new TimingValue(null, null, rate, null);
     }
 
@@ -89,7 +89,7 @@ public interface Timing {
      *
      * @throws IllegalArgumentException if the interval is below one millisecond
      */
-    static Timing withDelay(Duration delay) {
+    static Timing fixedDelay(Duration delay) {
         return new TimingValue(null, null, null, delay);
     }
 

@@ -61,7 +61,7 @@ public class Shop {
         tasks.prepare("shop.types", 1.5, List.of("a")).submit();
         tasks.prepare("shop.batch").submit();
         tasks.prepare("shop.charge", new Price(7)).submit();
-        schedules.put("shop.scheduled", "daily", Timing.withDelay(Duration.ofDays(1)), new Price(8));
+        schedules.put("shop.scheduled", "daily", Timing.fixedDelay(Duration.ofDays(1)), new Price(8));
     }
 
     @HaTask(delivery = Delivery.DURABLE, limit = @Limit(ordered = true), onFailure = "shop.refund")

@@ -416,7 +416,7 @@ class UserInTasksTest {
     @Test
     void aScheduleHasNoUser() {
         HaSchedules schedules = cluster.node("n1").bean(HaSchedules.class);
-        Timing timing = Timing.withDelay(Duration.ofSeconds(1));
+        Timing timing = Timing.fixedDelay(Duration.ofSeconds(1));
         logIn("ann", "ROLE_ADMIN");
 
         assertThatThrownBy(() -> schedules.put("meta", "a", timing))

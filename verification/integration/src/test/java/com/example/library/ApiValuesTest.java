@@ -211,7 +211,7 @@ class ApiValuesTest {
     @Test
     void aScheduleThatIsNotDueHasNoDueTime(HaTestCluster cluster) {
         HaSchedules schedules = cluster.node("n1").bean(HaSchedules.class);
-        schedules.put("lend", "paused", Timing.atRate(Duration.ofDays(1)), "Emma");
+        schedules.put("lend", "paused", Timing.fixedRate(Duration.ofDays(1)), "Emma");
         schedules.pause("lend", "paused");
         HaSchedule paused = schedules.find("lend", "paused").orElseThrow();
         HaSchedule never = schedules.put("lend", "never", Timing.cron("0 0 0 30 2 *", ZoneOffset.UTC), "Emma");

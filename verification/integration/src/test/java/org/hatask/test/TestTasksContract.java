@@ -188,7 +188,7 @@ abstract class TestTasksContract {
     @Test
     void schedulesAreListedInPages() {
         List.of("bob", "ann", "cy")
-                .forEach(id -> schedules.put("shop.mail", id, Timing.atRate(Duration.ofDays(1)), id));
+                .forEach(id -> schedules.put("shop.mail", id, Timing.fixedRate(Duration.ofDays(1)), id));
 
         List<HaSchedule> first = schedules.list(null, 2);
         assertThat(first).extracting(HaSchedule::id).containsExactly("", "ann");

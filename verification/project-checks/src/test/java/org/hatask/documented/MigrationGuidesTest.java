@@ -248,7 +248,7 @@ class MigrationGuidesTest {
 
     @Test
     void loadingAScheduleAgainKeepsItsPauseAndItsMissedTime() {
-        Timing hourly = Timing.atRate(HOUR);
+        Timing hourly = Timing.fixedRate(HOUR);
         Instant first = schedules.put("remind", "ann", hourly, "ann").nextTime();
         assertThat(first).isEqualTo(testTasks.clock().instant().plus(HOUR));
         schedules.pause("remind", "ann");

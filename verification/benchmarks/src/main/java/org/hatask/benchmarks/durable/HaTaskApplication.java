@@ -212,7 +212,7 @@ final class HaTaskApplication implements DurableContender {
         }
 
         void startSchedule() {
-            node.bean(HaSchedules.class).put(SCHEDULED_TASK, "often", Timing.atRate(Duration.ofSeconds(1)));
+            node.bean(HaSchedules.class).put(SCHEDULED_TASK, "often", Timing.fixedRate(Duration.ofSeconds(1)));
         }
 
         @Override

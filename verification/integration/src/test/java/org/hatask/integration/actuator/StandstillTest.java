@@ -325,7 +325,7 @@ class StandstillTest {
         }
         await().atMost(GENEROUS).until(permits::hasQueuedThreads);
         for (String task : List.of("plain", "own", "urgent")) {
-            cluster.node("n1").bean(HaSchedules.class).put(task, "often", Timing.atRate(Duration.ofSeconds(2)));
+            cluster.node("n1").bean(HaSchedules.class).put(task, "often", Timing.fixedRate(Duration.ofSeconds(2)));
         }
 
         await().atMost(GENEROUS)

@@ -159,7 +159,7 @@ class StandaloneTest {
 
         @Test
         void itKeepsSchedulesThatAreCreatedAtRuntime(@Autowired HaSchedules schedules) {
-            schedules.put("shop.refill", "tea", Timing.atRate(Duration.ofSeconds(1)), "tea");
+            schedules.put("shop.refill", "tea", Timing.fixedRate(Duration.ofSeconds(1)), "tea");
 
             await().until(() -> shop.refilled().contains("tea"));
             assertThat(schedules.remove("shop.refill", "tea")).isTrue();

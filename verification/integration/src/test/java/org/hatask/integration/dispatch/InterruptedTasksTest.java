@@ -241,7 +241,7 @@ class InterruptedTasksTest {
     void aScheduledRunContinuesWithItsIdAfterARestart() {
         nodes.master()
                 .bean(HaSchedules.class)
-                .put("jobs.plain", "s", Timing.atRate(Duration.ofSeconds(1)), "scheduled");
+                .put("jobs.plain", "s", Timing.fixedRate(Duration.ofSeconds(1)), "scheduled");
 
         nodes.restart(nodeOfStart(1, "scheduled"));
         nodeOfStart(2, "scheduled");

@@ -297,7 +297,7 @@ class DurableFaultsTest {
                         operation -> operation == Operation.CHECK_START && failed.compareAndSet(false, true)));
         HaSchedules schedules = nodes.node("n1").bean(HaSchedules.class);
 
-        schedules.put("desk.parent", "s", Timing.atRate(Duration.ofSeconds(1)), "t-schedule");
+        schedules.put("desk.parent", "s", Timing.fixedRate(Duration.ofSeconds(1)), "t-schedule");
 
         await().until(() -> RAN_ON.containsKey("t-schedule"));
         assertThat(failed).isTrue();

@@ -219,7 +219,7 @@ class EncryptedTasksTest {
                 .startAfter(Duration.ofDays(30))
                 .submit();
         nodes.bean("n1", HaSchedules.class)
-                .put("bank.pay", "rent", Timing.atRate(Duration.ofDays(30)), SECRET + "-rent");
+                .put("bank.pay", "rent", Timing.fixedRate(Duration.ofDays(30)), SECRET + "-rent");
         nodes.stop("n1");
         assertThat(tables()).contains(SECRET);
 

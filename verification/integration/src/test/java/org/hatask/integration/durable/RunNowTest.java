@@ -253,7 +253,7 @@ class RunNowTest {
         assertThat(schedules.pause("jobs.yearly")).isTrue();
         assertThat(schedules.pause("jobs.mail", "unknown")).isFalse();
         transaction.executeWithoutResult(status -> {
-            schedules.put("jobs.mail", "ann", Timing.atRate(DAY), "draft");
+            schedules.put("jobs.mail", "ann", Timing.fixedRate(DAY), "draft");
             schedules.pause("jobs.mail", "ann");
         });
         transaction.executeWithoutResult(status -> {
@@ -264,7 +264,7 @@ class RunNowTest {
         cluster.restart("n1");
         cluster.moveClock(DAY.multipliedBy(1500));
         schedules = cluster.node("n1").bean(HaSchedules.class);
-        schedules.put("jobs.mail", "ann", Timing.atRate(DAY), "digest");
+        schedules.put("jobs.mail", "ann", Timing.fixedRate(DAY), "digest");
         assertThat(schedules.list(null, 100)).hasSize(2).allMatch(HaSchedule::paused);
 
         schedules.runNow("jobs.yearly");
@@ -281,7 +281,7 @@ class RunNowTest {
     @Test
     void theNameOfATaskAloneMeansOnlyItsDeclaredSchedule(HaTestCluster cluster) {
         start(cluster);
-        schedules.put("jobs.mail", "ann", Timing.atRate(DAY), "digest");
+        schedules.put("jobs.mail", "ann", Timing.fixedRate(DAY), "digest");
         schedules.pause("jobs.yearly");
 
         assertThat(schedules.resume("jobs.yearly")).isTrue();

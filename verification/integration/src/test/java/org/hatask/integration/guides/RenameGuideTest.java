@@ -43,7 +43,7 @@ class RenameGuideTest {
 
     private static final String OLD_NAME = "billing.mail";
     private static final String NEW_NAME = "invoices.send";
-    private static final Timing YEARLY = Timing.atRate(Duration.ofDays(365));
+    private static final Timing YEARLY = Timing.fixedRate(Duration.ofDays(365));
 
     /** Each class is the bean in one version of the application. The placeholders stand for the samples of the guide. */
     private static final String VERSIONS = """

@@ -179,13 +179,13 @@ abstract class DruidTest {
         HaSchedules schedules = node.getBean(HaSchedules.class);
 
         commitOnLastConnection(() -> {
-            schedules.put("print", "anna", Timing.atRate(DAY));
+            schedules.put("print", "anna", Timing.fixedRate(DAY));
             schedules.pause("print", "anna");
         });
         commitOnLastConnection(() -> {
             assertThat(schedules.list("print", null, 10)).singleElement().matches(HaSchedule::paused);
             schedules.resume("print", "anna");
-            schedules.put("print", "anna", Timing.atRate(DAY.multipliedBy(2)));
+            schedules.put("print", "anna", Timing.fixedRate(DAY.multipliedBy(2)));
             schedules.runNow("print", "anna", null);
         });
         commitOnLastConnection(() -> schedules.remove("print", "anna"));
@@ -197,7 +197,7 @@ abstract class DruidTest {
     void theRunOfARemovedScheduleEndsAfterATransactionThatLeavesNoConnection() {
         HaSchedules schedules = node.getBean(HaSchedules.class);
         schedules.put(
-                "wait", "bert", Timing.atRate(DAY).startingAt(Instant.now().minusSeconds(60)));
+                "wait", "bert", Timing.fixedRate(DAY).startingAt(Instant.now().minusSeconds(60)));
         await().until(() -> schedules.find("wait", "bert").orElseThrow().last() != null);
         await().until(() -> schedules.find("wait", "bert").orElseThrow().state() != TaskState.RUNNING);
 

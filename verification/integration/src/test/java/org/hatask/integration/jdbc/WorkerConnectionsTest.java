@@ -115,7 +115,7 @@ class WorkerConnectionsTest {
         assertThat(tasks.cancel(id)).isTrue();
 
         HaSchedules schedules = node.getBean(HaSchedules.class);
-        schedules.put("print", customer, Timing.atRate(DAY));
+        schedules.put("print", customer, Timing.fixedRate(DAY));
         schedules.remove("print", customer);
         assertThat(schedules.list("print", null, 10)).isEmpty();
     }

@@ -25,7 +25,7 @@ class TimetableTest {
     private static final Timing MIDNIGHT = Timing.cron("0 0 0 * * *", ZoneOffset.UTC);
 
     static Stream<Timing> daily() {
-        return Stream.of(MIDNIGHT, Timing.atRate(DAY), Timing.withDelay(DAY), every(Period.ofDays(1)));
+        return Stream.of(MIDNIGHT, Timing.fixedRate(DAY), Timing.fixedDelay(DAY), every(Period.ofDays(1)));
     }
 
     private static Timing every(Period period) {
@@ -94,8 +94,8 @@ class TimetableTest {
 
     @Test
     void aStartThatADatabaseHasRoundedUpIsNotDueAgain() {
-        Timetable running = create(Timing.atRate(DAY).startingAt(day(1)), day(1));
-        Timing rounded = Timing.atRate(DAY).startingAt(day(1).plusMillis(1));
+        Timetable running = create(Timing.fixedRate(DAY).startingAt(day(1)), day(1));
+        Timing rounded = Timing.fixedRate(DAY).startingAt(day(1).plusMillis(1));
         Instant second = day(2).plusMillis(1);
 
         assertThat(times(running.replaceTiming(rounded, day(1.5), true).withFirstTime(day(1.5), Instant.EPOCH)))
@@ -107,7 +107,7 @@ class TimetableTest {
     @Test
     void twoExtensionsKeepAllMissedTimes() {
         for (Timing daily :
-                List.of(MIDNIGHT, Timing.atRate(DAY), every(Period.ofDays(1)).startingAt(day(1)))) {
+                List.of(MIDNIGHT, Timing.fixedRate(DAY), every(Period.ofDays(1)).startingAt(day(1)))) {
             for (double when : List.of(1.5, 2.5)) {
                 Timetable once = change(create(daily.until(day(2)), day(0)), daily.until(day(4)), day(when));
 
@@ -120,7 +120,7 @@ class TimetableTest {
     @ParameterizedTest
     @MethodSource("daily")
     void aLateRunDoesNotCoverTheFirstTimeOfALaterPut(Timing daily) {
-        Timetable changed = create(Timing.atRate(DAY).startingAt(day(0.9)), day(1.1))
+        Timetable changed = create(Timing.fixedRate(DAY).startingAt(day(0.9)), day(1.1))
                 .replaceTiming(daily.startingAt(day(1)), day(1.2), true)
                 .withFirstTime(day(1.2), Instant.EPOCH);
 
@@ -169,7 +169,7 @@ class TimetableTest {
 
     @Test
     void aRateWithAFractionOfAMillisecondRepeatsNoTime() {
-        assertThat(times(create(Timing.atRate(DAY.dividedBy(7)).startingAt(day(1)), day(0))))
+        assertThat(times(create(Timing.fixedRate(DAY.dividedBy(7)).startingAt(day(1)), day(0))))
                 .doesNotHaveDuplicates();
     }
 

@@ -86,7 +86,7 @@ public abstract class ScheduleTableConformanceTest {
     }
 
     static Schedule schedule(String id, Instant dueAt) {
-        Timetable daily = new Timetable(List.of(Timing.atRate(Duration.ofDays(1))), ZoneOffset.UTC, dueAt, null);
+        Timetable daily = new Timetable(List.of(Timing.fixedRate(Duration.ofDays(1))), ZoneOffset.UTC, dueAt, null);
         return Schedule.create(
                 new Schedule.Identity("mail", id),
                 dueAt,
@@ -108,7 +108,7 @@ public abstract class ScheduleTableConformanceTest {
     private static Schedule withAllValues(long version) {
         List<Timing> timings = List.of(
                 Timing.cron("0 0 2 * * *", ZoneId.of("Europe/Berlin")),
-                Timing.withDelay(Duration.ofMillis(5)),
+                Timing.fixedDelay(Duration.ofMillis(5)),
                 Timing.every(Period.of(1, 2, 3), NOW.atZone(ZoneId.of("Asia/Tokyo")))
                         .startingAt(NOW.plusSeconds(1))
                         .until(NOW.plusSeconds(2)));

@@ -199,7 +199,7 @@ class ScheduleOutageTest {
     /** Creates a schedule, and waits until its first run has started. */
     private static Start schedule(String method, String id) {
         GATES.put(id, new CountDownLatch(1));
-        nodes.node("n1").bean(HaSchedules.class).put("jobs." + method, id, Timing.atRate(Duration.ofSeconds(1)), id);
+        nodes.node("n1").bean(HaSchedules.class).put("jobs." + method, id, Timing.fixedRate(Duration.ofSeconds(1)), id);
         return await().until(() -> starts(id), starts -> !starts.isEmpty()).get(0);
     }
 

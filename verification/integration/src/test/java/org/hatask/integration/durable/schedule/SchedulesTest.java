@@ -157,7 +157,7 @@ class SchedulesTest {
     @Test
     void aLongRunHoldsUpNothingButItsOwnNextOne() {
         HaSchedules schedules = nodes.bean("n1", HaSchedules.class);
-        schedules.put("take-inventory", "all", Timing.atRate(Duration.ofSeconds(1)));
+        schedules.put("take-inventory", "all", Timing.fixedRate(Duration.ofSeconds(1)));
         await().atMost(TestNodes.TIMEOUT).until(() -> INVENTORIES.get() > 0);
         int before = RUNS.size();
 
@@ -171,7 +171,7 @@ class SchedulesTest {
 
     @Test
     void aRunThatIgnoresItsTimeoutIsNotOverlappedByTheNextRun() {
-        nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.atRate(Duration.ofSeconds(1)));
+        nodes.bean("n1", HaSchedules.class).put("archive", "all", Timing.fixedRate(Duration.ofSeconds(1)));
 
         try {
             await().during(Duration.ofSeconds(4)).until(() -> ARCHIVES.size() == 1);
@@ -195,11 +195,11 @@ class SchedulesTest {
                     assertThat(schedule.last()).isNotNull();
                 }));
 
-        schedules.put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
+        schedules.put("greet", "customer 42", Timing.fixedRate(Duration.ofSeconds(1)), "Ann");
         await().until(() -> GREETED.getOrDefault("Ann", 0) >= 2);
         for (int i = 0; i < 300; i++) { // Simulates nodes that start during the run.
             nodes.bean("n" + (1 + i % 3), HaSchedules.class)
-                    .put("greet", "customer 42", Timing.atRate(Duration.ofSeconds(1)), "Ann");
+                    .put("greet", "customer 42", Timing.fixedRate(Duration.ofSeconds(1)), "Ann");
         }
         assertThat(nodes.bean("n2", HaSchedules.class).remove("greet", "customer 42"))
                 .isTrue();

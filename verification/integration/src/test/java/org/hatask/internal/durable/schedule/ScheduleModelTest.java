@@ -70,7 +70,7 @@ class ScheduleModelTest {
         Timing timing() {
             Timing endless = period % 24 == 0
                     ? Timing.every(Period.ofDays(period / 24), at(start).atZone(ZoneOffset.UTC))
-                    : Timing.atRate(Duration.ofHours(period)).startingAt(at(start));
+                    : Timing.fixedRate(Duration.ofHours(period)).startingAt(at(start));
             return endless.until(at(end));
         }
     }

@@ -452,7 +452,7 @@ class SchedulesTest {
     @Test
     void aPausedScheduleStaysPausedWhenItIsPutAgain() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
-        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Timing often = Timing.fixedRate(Duration.ofMinutes(5));
         Schedules node = node();
         put(node, task, "anna", often, "[]");
         put(node, task, "bert", often, "[]");
@@ -467,7 +467,7 @@ class SchedulesTest {
     @Test
     void resumingStartsNoRunThatOverlapsALostRun() {
         Schedules node = node();
-        put(node, Tasks.of(Jobs.class, "nightly"), "anna", Timing.atRate(Duration.ofSeconds(1)), "[]");
+        put(node, Tasks.of(Jobs.class, "nightly"), "anna", Timing.fixedRate(Duration.ofSeconds(1)), "[]");
         database.now = at("01T12:05");
         begin("nightly", NodeLoss.FAIL);
         node.pause("nightly", "anna", true);
@@ -504,12 +504,12 @@ class SchedulesTest {
     void aScheduleRemovedAndPutAgainDuringARunKeepsItsFirstTime() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         Schedules node = node();
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[]");
         database.now = at("01T12:05");
         begin("nightly");
 
         node.remove("nightly", "anna");
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(9)), "[]");
         change(found -> Transitions.markSucceeded(found, database.now, "null"));
 
         assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:14"));
@@ -518,7 +518,7 @@ class SchedulesTest {
     @Test
     void aRemovedScheduleRepeatsAnInterruptedAttemptButNotAFailedOne() {
         Schedules node = node();
-        put(node, Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.atRate(Duration.ofMinutes(5)), "[]");
+        put(node, Tasks.of(LaterJobs.class, "nightly"), "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[]");
         database.now = at("01T12:05");
         begin("nightly");
         node.remove("nightly", "anna");
@@ -560,7 +560,7 @@ class SchedulesTest {
     @Test
     void anExtraRunBeforeARemovalDoesNotReplaceTheFirstTime() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
-        Timing daily = Timing.atRate(Duration.ofDays(1));
+        Timing daily = Timing.fixedRate(Duration.ofDays(1));
         Schedules node = node();
         put(node, task, "anna", daily, "[]");
         node.run("a", "anna", null);
@@ -663,7 +663,7 @@ class SchedulesTest {
         };
         Schedules node = node(tasks);
         for (TaskDefinition task : tasks) {
-            List.of("1", "2").forEach(id -> put(node, task, id, Timing.atRate(Duration.ofDays(1)), "[]"));
+            List.of("1", "2").forEach(id -> put(node, task, id, Timing.fixedRate(Duration.ofDays(1)), "[]"));
         }
 
         for (int size = 1; size <= 10; size++) {
@@ -687,7 +687,7 @@ class SchedulesTest {
     void aCorruptRowDoesNotShortenAPage() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
         Schedules node = node();
-        List.of("1", "2", "3", "4").forEach(id -> put(node, task, id, Timing.atRate(Duration.ofDays(1)), "[]"));
+        List.of("1", "2", "3", "4").forEach(id -> put(node, task, id, Timing.fixedRate(Duration.ofDays(1)), "[]"));
         database.jdbc.update("UPDATE ha_schedule SET timings = '{' WHERE id IN ('1', '2')");
 
         assertThat(node.list("a", null, 2)).extracting(HaSchedule::id).containsExactly("3", "4");
@@ -718,7 +718,7 @@ class SchedulesTest {
         Schedules node = node();
         try (UncheckedCron cron = new UncheckedCron()) {
             put(node, Tasks.of(Mails.class, "first"), "1", Timing.cron(cron.expression, ZoneOffset.UTC), "[]");
-            put(node, Tasks.of(Mails.class, "last"), "1", Timing.atRate(Duration.ofHours(3)), "[]");
+            put(node, Tasks.of(Mails.class, "last"), "1", Timing.fixedRate(Duration.ofHours(3)), "[]");
             database.now = database.now.plus(Duration.ofHours(2));
 
             run("a", Duration.ofHours(1));
@@ -862,18 +862,18 @@ class SchedulesTest {
     void theApplicationMakesSchedulesOfItsOwn() {
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         Schedules node = node();
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[7]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[7]");
         Schedule first = only("nightly");
 
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[7]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[7]");
         assertThat(only("nightly")).as("nothing changed").isEqualTo(first);
 
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[8]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(9)), "[8]");
         assertThat(only("nightly").dueAt()).isEqualTo(at("01T12:09"));
         database.now = at("01T12:10");
         assertThat(current("nightly").arguments()).isEqualTo("[8]");
 
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(9)), "[9]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(9)), "[9]");
         assertThat(current("nightly").arguments())
                 .as("a run that has not started")
                 .isEqualTo("[9]");
@@ -889,7 +889,7 @@ class SchedulesTest {
     void aRunThatIsClaimedDuringAPutDoesNotStartWithTheOldArguments() {
         TaskDefinition task = Tasks.of(Mails.class, "first");
         Schedule.Identity anna = new Schedule.Identity("a", "anna");
-        Timing often = Timing.atRate(Duration.ofMinutes(5));
+        Timing often = Timing.fixedRate(Duration.ofMinutes(5));
         Schedules node = node();
         put(node, task, "anna", often, "[1]");
         database.now = at("01T12:05");
@@ -1051,7 +1051,7 @@ class SchedulesTest {
     @Test
     void aPutOfTheFormerTimingMakesUpForNothing() {
         TaskDefinition task = Tasks.of(Often.class, "each");
-        Timing rarely = Timing.atRate(Duration.ofDays(14));
+        Timing rarely = Timing.fixedRate(Duration.ofDays(14));
         Schedules node = node();
         put(node, task, "a", dailyUntil("20T02:00"), "[]");
         put(node, task, "a", rarely, "[]");
@@ -1099,7 +1099,7 @@ class SchedulesTest {
         Schedules node = node();
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         IntStream.range(0, 250)
-                .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofMinutes(5)), "[]"));
+                .forEach(i -> put(node, task, "customer " + i, Timing.fixedRate(Duration.ofMinutes(5)), "[]"));
         database.now = at("01T12:05");
 
         IntStream.range(0, 3)
@@ -1119,7 +1119,7 @@ class SchedulesTest {
         Schedules node = node(Tasks.of(Often.class, "skipping"));
         TaskDefinition task = Tasks.of(Jobs.class, "nightly");
         IntStream.range(0, 101)
-                .forEach(i -> put(node, task, "customer " + i, Timing.atRate(Duration.ofSeconds(59)), "[]"));
+                .forEach(i -> put(node, task, "customer " + i, Timing.fixedRate(Duration.ofSeconds(59)), "[]"));
         database.now = at("01T12:01");
 
         scheduler().poll(List.of());
@@ -1131,7 +1131,7 @@ class SchedulesTest {
     void aScheduleThatIsRemovedDuringARetryWaitAndPutAgainResumesNoCheckpoint() {
         TaskDefinition task = Tasks.of(LaterJobs.class, "nightly");
         Schedules node = node();
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[1]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[1]");
         database.now = at("01T12:05");
         begin("nightly");
         assertThat(database.store
@@ -1141,7 +1141,7 @@ class SchedulesTest {
         change(found -> Transitions.markFailed(found, database.now, FAILURE, Duration.ofHours(1)));
 
         node.remove("nightly", "anna");
-        put(node, task, "anna", Timing.atRate(Duration.ofMinutes(5)), "[2]");
+        put(node, task, "anna", Timing.fixedRate(Duration.ofMinutes(5)), "[2]");
         database.now = at("01T12:10");
 
         assertThat(database.task(claimed.id()).state()).isEqualTo(TaskState.CANCELLED);

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Extended
 class StalledSchedulesTest {
 
-    private static final Timing OFTEN = Timing.atRate(Duration.ofSeconds(2));
+    private static final Timing OFTEN = Timing.fixedRate(Duration.ofSeconds(2));
 
     static class Jobs {
         @HaTask(name = "poll", delivery = Delivery.DURABLE)
@@ -137,7 +137,7 @@ class StalledSchedulesTest {
 
     @Test
     void aRunThatHasBeenDueForThirtySecondsIsReportedUntilItStarts() {
-        submitRun("poll", Timing.withDelay(Duration.ofSeconds(2)));
+        submitRun("poll", Timing.fixedDelay(Duration.ofSeconds(2)));
 
         assertThat(stalledAfter(20)).isEmpty();
         assertThat(stalledAfter(10)).containsExactly("poll");

@@ -51,7 +51,7 @@ record Subscriptions(HaSchedules schedules, JdbcTemplate jdbc) {
     private State changeSchedule(String id, ChangeSchedule change, State before) {
         return switch (change.action()) {
             case PUT, PUT_AND_RUN -> {
-                Timing timing = Timing.atRate(Duration.ofDays(change.days()));
+                Timing timing = Timing.fixedRate(Duration.ofDays(change.days()));
                 schedules.put(SCHEDULED, id, timing);
                 yield new State(timing.toString(), before.paused());
             }
