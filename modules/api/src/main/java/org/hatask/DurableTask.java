@@ -60,7 +60,7 @@ public interface DurableTask {
     @Nullable
     String batchId();
 
-    /** Returns the latest text passed to {@link TaskContext#progress}, or null. */
+    /** Returns the latest text passed to {@link TaskContext#reportProgress}, or null. */
     @Nullable
     String progress();
 

@@ -198,7 +198,7 @@ public interface TaskContext {
      * stored asynchronously, so a later text may replace it before it is written. Texts are truncated to 200 characters. Does nothing
      * if the task is not durable.
      */
-    default void progress(String text) {}
+    default void reportProgress(String text) {}
 
     /**
      * Returns the latest value that this attempt or an earlier one has passed to {@link #saveCheckpoint}. Returns an empty value if

@@ -76,7 +76,7 @@ class DeploymentsTest {
             TaskContext context = TaskContext.current();
             int starts = context.checkpoint(Integer.class).orElse(0) + 1;
             context.saveCheckpoint(starts);
-            context.progress("start " + starts);
+            context.reportProgress("start " + starts);
             try {
                 new CountDownLatch(starts < lastStart ? 1 : 0).await();
             } catch (InterruptedException e) {

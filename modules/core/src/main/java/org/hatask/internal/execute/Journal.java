@@ -77,8 +77,8 @@ public interface Journal {
         return () -> {};
     }
 
-    /** Implements {@link org.hatask.TaskContext#progress}. */
-    void progress(String text);
+    /** Implements {@link org.hatask.TaskContext#reportProgress}. */
+    void reportProgress(String text);
 
     /** Implements {@link org.hatask.TaskContext#checkpoint}. */
     <T> Optional<T> checkpoint(Class<T> type);

@@ -353,10 +353,10 @@ final class RunningAttempt implements TaskContext, FenceFloors.FloorProvider {
     }
 
     @Override
-    public void progress(String text) {
+    public void reportProgress(String text) {
         progressNanos = nanoTime.getAsLong();
         if (journal != null) {
-            journal.progress(text);
+            journal.reportProgress(text);
         }
     }
 

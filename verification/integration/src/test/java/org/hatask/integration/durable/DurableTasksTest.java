@@ -130,7 +130,7 @@ class DurableTasksTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public CompletableFuture<String> hang(String trade) throws InterruptedException {
-            TaskContext.current().progress("waiting for " + trade);
+            TaskContext.current().reportProgress("waiting for " + trade);
             ran(trade);
             gate(trade).await();
             return CompletableFuture.completedFuture("through");

@@ -69,7 +69,7 @@ class EncryptedTasksTest {
 
         @HaTask(delivery = Delivery.DURABLE)
         public void pay(String account) {
-            TaskContext.current().progress("paying " + account);
+            TaskContext.current().reportProgress("paying " + account);
             TaskContext.current().saveCheckpoint(account);
             TaskContext.current().step("check", String.class, () -> account);
             PAID.add(account);

@@ -153,7 +153,7 @@ class ConsoleTest {
         // Runs as long as the whole test class, which must not degrade the status on a slow machine.
         @HaTask(delivery = Delivery.DURABLE, slowAfter = "2h")
         public void report(String day) throws InterruptedException {
-            TaskContext.current().progress("page 7 of 40");
+            TaskContext.current().reportProgress("page 7 of 40");
             RELEASED.await();
         }
 

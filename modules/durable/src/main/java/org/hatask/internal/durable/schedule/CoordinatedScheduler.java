@@ -474,7 +474,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
         }
 
         @Override
-        public void progress(String text) {}
+        public void reportProgress(String text) {}
 
         @Override
         public <T> Optional<T> checkpoint(Class<T> type) {

@@ -141,7 +141,7 @@ public final class AttemptJournal implements Journal, AttemptRecorder {
     }
 
     @Override
-    public void progress(String text) {
+    public void reportProgress(String text) {
         claimed.setProgress(text);
     }
 

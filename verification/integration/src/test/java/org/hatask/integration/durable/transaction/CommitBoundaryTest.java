@@ -196,13 +196,13 @@ abstract class CommitBoundaryTest extends CommitFixture {
             TaskContext context = TaskContext.current();
             write("a");
             jdbc.queryForList("SELECT 1 FROM ha_task_key");
-            context.progress("half");
+            context.reportProgress("half");
             await().atMost(LONG)
                     .until(() -> "half"
                             .equals(tasks.find(context.taskId()).orElseThrow().progress()));
             inNewTransaction(() -> page(0));
             page(1);
-            context.progress("done");
+            context.reportProgress("done");
         });
 
         assertEnds(id, SUCCEEDED, "0 1 a");

@@ -37,7 +37,7 @@ class PostgreSqlCommitBoundaryTest extends ServerCommitBoundaryTest {
     void aLostPageIsRepeatedAlthoughTheDatabaseRejectsTheOutcome() {
         outside.execute("ALTER TABLE ha_task ADD CHECK (progress <> 'rejected progress')");
 
-        assertRepeatsLostPage(2, () -> TaskContext.current().progress("rejected progress"));
+        assertRepeatsLostPage(2, () -> TaskContext.current().reportProgress("rejected progress"));
     }
 
     @Test
