@@ -574,7 +574,7 @@ public final class Dispatcher implements AutoCloseable {
                 executor.callerContext().capture(task.name()),
                 localOnly,
                 task.placement().balance().key(arguments),
-                CallKeys.ofNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
+                Nesting.keysOfNextCall(orderKey == null ? "" : Long.toHexString(Rendezvous.hash(orderKey))),
                 depth,
                 Thread.currentThread().getId(),
                 callerRemaining);

@@ -2,7 +2,6 @@ package org.hatask.internal.execute;
 
 import java.util.List;
 import java.util.Objects;
-import org.hatask.TaskContext;
 import org.hatask.internal.definition.TaskDefinition;
 
 /**
@@ -15,18 +14,6 @@ import org.hatask.internal.definition.TaskDefinition;
 public record CallKeys(String own, String enclosing) {
 
     public static final CallKeys NONE = new CallKeys("", "");
-
-    /** Returns the keys of a call that the current thread makes now. */
-    public static CallKeys ofNextCall(String own) {
-        String enclosing = "";
-        if (TaskContext.find().orElse(null) instanceof RunningAttempt parent) {
-            CallKeys keys = parent.details().keys();
-            enclosing = parent.isOrderedCall()
-                    ? keys.queue(parent.details().task()) + "," + keys.enclosing
-                    : keys.enclosing;
-        }
-        return own.isEmpty() && enclosing.isEmpty() ? NONE : new CallKeys(own, enclosing);
-    }
 
     /** Returns the name of the call's queue in {@code KeyQueues}. Tasks with the same limit name share the queue of a key. */
     public String queue(TaskDefinition orderedTask) {

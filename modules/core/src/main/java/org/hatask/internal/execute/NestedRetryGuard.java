@@ -5,7 +5,6 @@ import java.util.Set;
 import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
-import org.hatask.TaskContext;
 import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
@@ -52,24 +51,16 @@ public final class NestedRetryGuard implements MethodInterceptor, Serializable {
 
     @Override
     public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
-        if (!(TaskContext.find().orElse(null) instanceof RunningAttempt attempt)
-                || !(invocation instanceof ProxyMethodInvocation call)) {
+        StopGuard guard = StopGuard.ofCurrentAttempt();
+        if (guard == null || !(invocation instanceof ProxyMethodInvocation call)) {
             return invocation.proceed();
         }
         // Each try has a clone of the invocation, and the clones share their attributes.
-        StopGuard guard = (StopGuard) call.getUserAttribute(attribute);
-        if (guard == null) {
-            guard = new StopGuard(attempt);
-            call.setUserAttribute(attribute, guard);
-        } else {
-            guard.requireNotStopped();
+        if (call.getUserAttribute(attribute) instanceof StopGuard ofFirstTry) {
+            ofFirstTry.requireNotStopped();
+            return ofFirstTry.runTry(invocation);
         }
-        try {
-            return guard.tries().run(invocation::proceed);
-        } catch (Exception | RerunError e) {
-            // Ends the pause before the next try. Inner advice has already rolled back, without the flag.
-            attempt.stopState().restoreInterrupt();
-            throw e;
-        }
+        call.setUserAttribute(attribute, guard);
+        return guard.runTry(invocation);
     }
 }

@@ -30,6 +30,18 @@ public final class Nesting {
         return continuedDepth == null ? inTask : Math.max(continuedDepth, inTask);
     }
 
+    /** Returns the keys of a call that the current thread makes now. They name the ordered calls that enclose the new call. */
+    public static CallKeys keysOfNextCall(String own) {
+        String enclosing = "";
+        if (TaskContext.find().orElse(null) instanceof RunningAttempt parent) {
+            CallKeys keys = parent.details().keys();
+            enclosing = parent.isOrderedCall()
+                    ? keys.queue(parent.details().task()) + "," + keys.enclosing()
+                    : keys.enclosing();
+        }
+        return own.isEmpty() && enclosing.isEmpty() ? CallKeys.NONE : new CallKeys(own, enclosing);
+    }
+
     /** Runs work that continues a task on another thread, such as a callback. Its calls have at least this depth. */
     public static <T extends @Nullable Object> T continueAt(int depth, Supplier<T> work) {
         Integer outerDepth = CONTINUED_DEPTH.get();

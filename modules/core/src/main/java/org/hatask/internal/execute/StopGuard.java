@@ -2,12 +2,15 @@ package org.hatask.internal.execute;
 
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.aopalliance.intercept.MethodInvocation;
+import org.hatask.TaskContext;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Prevents advice from restarting a method after the engine has stopped the attempt. Retry advice treats the exception
  * that an interrupt causes like any other failure. One instance guards one call of one method. Thread-safe.
  */
-final class StopGuard {
+public final class StopGuard {
 
     /** Ends the loop of advice that retries every {@link Exception}. */
     private static final class AttemptStoppedError extends Error {
@@ -29,6 +32,22 @@ final class StopGuard {
         this.tries = new Tries(attempt.journal());
     }
 
+    /** Returns a new guard for the attempt that runs on the current thread, or null outside a task. */
+    public static @Nullable StopGuard ofCurrentAttempt() {
+        return TaskContext.find().orElse(null) instanceof RunningAttempt attempt ? new StopGuard(attempt) : null;
+    }
+
+    /** Runs one try of a call that the task makes. If the try fails after a stop, the pause before the next try ends at once. */
+    public @Nullable Object runTry(MethodInvocation invocation) throws Throwable {
+        try {
+            return tries.run(invocation::proceed);
+        } catch (Exception | RerunError e) {
+            // Inner advice has already rolled back, without the interrupt flag.
+            attempt.stopState().restoreInterrupt();
+            throw e;
+        }
+    }
+
     Tries tries() {
         return tries;
     }
@@ -41,7 +60,7 @@ final class StopGuard {
      * Throws if the attempt was stopped. The first refusal is an ordinary exception, because a circuit breaker does not
      * release its permit after an {@link Error}.
      */
-    void requireNotStopped() {
+    public void requireNotStopped() {
         if (attempt.isCancelled()) {
             failedAfterStop = true;
             attempt.stopState().restoreInterrupt();
