@@ -54,16 +54,17 @@ class ArchitectureTest {
                 Map.entry("definition", List.of()),
                 Map.entry("proxy", List.of()),
                 Map.entry("context", List.of("definition")),
-                Map.entry("execute", List.of("definition", "proxy", "context")),
-                Map.entry("tracing", List.of("definition", "context", "execute")),
-                Map.entry("health", List.of("definition", "execute")),
-                Map.entry("diagnosis", List.of("definition", "execute", "health")),
+                Map.entry("attempt", List.of("definition")),
+                Map.entry("execute", List.of("definition", "proxy", "context", "attempt")),
+                Map.entry("tracing", List.of("definition", "context", "attempt")),
+                Map.entry("health", List.of("definition", "attempt", "execute")),
+                Map.entry("diagnosis", List.of("definition", "attempt", "execute", "health")),
                 Map.entry("masteronly", List.of("definition", "proxy", "execute")),
-                Map.entry("link", List.of("definition", "execute")),
-                Map.entry("balance", List.of("definition", "execute", "link")),
-                Map.entry("dispatch", List.of("definition", "context", "execute", "health", "link", "balance")),
-                Map.entry("intercept", List.of("definition", "proxy", "context", "execute", "dispatch")),
-                Map.entry("lifecycle", List.of("definition", "execute", "health", "link", "masteronly")));
+                Map.entry("link", List.of("definition", "attempt", "execute")),
+                Map.entry("balance", List.of("definition", "attempt", "link")),
+                Map.entry("dispatch", List.of("definition", "context", "attempt", "execute", "health", "link", "balance")),
+                Map.entry("intercept", List.of("definition", "proxy", "context", "attempt", "execute", "dispatch")),
+                Map.entry("lifecycle", List.of("definition", "attempt", "execute", "health", "link", "masteronly")));
         checkOrder(classes, mayUse);
     }
 

@@ -8,11 +8,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,11 +4,11 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.metrics.TaskMeters.TaskMeter;
 import org.jspecify.annotations.Nullable;
 

@@ -8,11 +8,11 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.hatask.HaTask;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver;
 import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 

@@ -3,8 +3,8 @@ package org.hatask.internal.dispatch;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Attempt;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,9 +10,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Collectors;
 import org.hatask.AllNodesException;
 import org.hatask.TaskOutcome;
+import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.jspecify.annotations.Nullable;
 
 /**

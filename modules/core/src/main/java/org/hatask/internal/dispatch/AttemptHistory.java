@@ -4,9 +4,9 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.TaskObserver.CallResult;
 
 /** Records the attempts of one {@link Execution} whose method was or may have been started. Not thread-safe. */
 final class AttemptHistory {

@@ -5,12 +5,12 @@ import org.hatask.HaTaskRejectedException;
 import org.hatask.NoMasterException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.Role;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.CallKeys;
+import org.hatask.internal.attempt.Trace;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.CallKeys;
-import org.hatask.internal.execute.Trace;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,11 +1,11 @@
 package org.hatask.internal.dispatch;
 
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver.AttemptObserver;
+import org.hatask.internal.attempt.TaskObserver.CallObserver;
+import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver.AttemptObserver;
-import org.hatask.internal.execute.TaskObserver.CallObserver;
-import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;

@@ -5,11 +5,11 @@ import java.util.concurrent.CancellationException;
 import org.hatask.HaException;
 import org.hatask.NoNodeAvailableException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver.CallObserver;
+import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver.CallObserver;
-import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.jspecify.annotations.Nullable;
 
 /**

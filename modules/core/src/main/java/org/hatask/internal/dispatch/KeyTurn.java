@@ -1,8 +1,8 @@
 package org.hatask.internal.dispatch;
 
 import java.time.Duration;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.pool.KeyQueues;
 import org.jspecify.annotations.Nullable;
 

@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.hatask.Role;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Refusal;
 
 /**
  * Records the <em>missing</em> masters, for which a call of this node has waited {@code ha.election.wait} in vain. Later top-level calls

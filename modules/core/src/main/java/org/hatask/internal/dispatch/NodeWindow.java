@@ -6,7 +6,7 @@ import java.util.OptionalDouble;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.LongSupplier;
-import org.hatask.internal.execute.RecentDurations;
+import org.hatask.internal.attempt.RecentDurations;
 import org.jspecify.annotations.Nullable;
 
 /**

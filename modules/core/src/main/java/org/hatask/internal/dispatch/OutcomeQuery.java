@@ -1,10 +1,10 @@
 package org.hatask.internal.dispatch;
 
 import java.time.Duration;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,13 +2,13 @@ package org.hatask.internal.dispatch;
 
 import java.time.Duration;
 import java.util.List;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Refusal;
 import org.jspecify.annotations.Nullable;
 
 /**

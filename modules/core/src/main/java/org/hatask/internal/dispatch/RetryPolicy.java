@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.hatask.NodeLoss;
 import org.hatask.RemoteTaskException;
 import org.hatask.SnoozeException;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.RetrySettings;
-import org.hatask.internal.execute.DatabaseOutages;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 

@@ -7,10 +7,10 @@ import org.hatask.HaTaskTimeoutException;
 import org.hatask.NodeLoss;
 import org.hatask.TaskOutcomeUnknownException;
 import org.hatask.TaskOutcomeUnknownException.Reason;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskObserver.CallResult;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskObserver.CallResult;
 import org.hatask.internal.health.Verdict;
 
 /**

@@ -1,9 +1,9 @@
 package org.hatask.internal.dispatch;
 
 import java.util.List;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /** Determines where one {@link Execution} may send its attempts: to any node with the task's role, or to one member. */

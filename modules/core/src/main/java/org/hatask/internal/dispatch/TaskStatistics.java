@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
-import org.hatask.internal.execute.RecentDurations;
+import org.hatask.internal.attempt.RecentDurations;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.hatask.TaskContext;
 import org.hatask.TaskStep;
+import org.hatask.internal.attempt.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,6 +1,8 @@
 package org.hatask.internal.execute;
 
 import java.util.function.Predicate;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;

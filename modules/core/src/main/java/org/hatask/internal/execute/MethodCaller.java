@@ -14,12 +14,16 @@ import java.util.function.Supplier;
 import org.hatask.HaException;
 import org.hatask.SnoozeException;
 import org.hatask.TaskContext;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.SlotListener;
+import org.hatask.internal.attempt.TaskObserver;
+import org.hatask.internal.attempt.TaskObserver.AttemptOrigin;
+import org.hatask.internal.attempt.TaskObserver.RunObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.RetrySettings;
 import org.hatask.internal.execute.StopState.StopCause;
-import org.hatask.internal.execute.TaskObserver.AttemptOrigin;
-import org.hatask.internal.execute.TaskObserver.RunObserver;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -141,7 +145,7 @@ final class MethodCaller {
         RunObserver observed = observer.runStarted(attempt, origin(runningAttempt));
         if (attempt.task().schedule().isDeclared()
                 && runningAttempt.scheduledTime().isPresent()) {
-            observed = CompositeObserver.nest(observed, observer.scheduledRunStarted(attempt.task()));
+            observed = observed.around(observer.scheduledRunStarted(attempt.task()));
         }
         Object result = null;
         Throwable error = null;

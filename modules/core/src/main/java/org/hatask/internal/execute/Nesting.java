@@ -2,6 +2,7 @@ package org.hatask.internal.execute;
 
 import java.util.function.Supplier;
 import org.hatask.TaskContext;
+import org.hatask.internal.attempt.CallKeys;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.hatask.internal.attempt.Trace;
 
 /**
  * The context of a submitter, which is stored with a durable task. In the stored text, the first line has the values,

@@ -1,5 +1,6 @@
 package org.hatask.internal.execute;
 
+import org.hatask.internal.attempt.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**

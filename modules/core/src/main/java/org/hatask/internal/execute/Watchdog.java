@@ -3,6 +3,8 @@ package org.hatask.internal.execute;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.execute.pool.FairPool;
 import org.hatask.internal.execute.pool.TaskPools;
 import org.hatask.internal.execute.pool.WaitLimit;

@@ -4,9 +4,8 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.hatask.SnoozeException;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.DatabaseOutages;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 

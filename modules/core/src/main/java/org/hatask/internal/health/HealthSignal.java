@@ -1,6 +1,6 @@
 package org.hatask.internal.health;
 
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 
 /**
  * Classifies the outcome of an attempt to execute a task by its meaning for the health of the executing node.

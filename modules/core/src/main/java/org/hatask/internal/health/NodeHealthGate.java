@@ -1,9 +1,9 @@
 package org.hatask.internal.health;
 
 import java.util.List;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.cluster.ClusterView;
-import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.RunningAttempts.Overrun;
 import org.jspecify.annotations.Nullable;
 

@@ -9,13 +9,13 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.definition.EligibleNodes;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.health.FailureStreak.Scope;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,6 @@ package org.hatask.internal.intercept;
 
 import java.util.stream.Stream;
 import org.hatask.internal.execute.AdviceChain;
-import org.hatask.internal.execute.NestedRetryGuard;
 import org.hatask.internal.proxy.ProxyingPostProcessor;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.Advised;

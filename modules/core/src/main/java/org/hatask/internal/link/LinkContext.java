@@ -1,6 +1,6 @@
 package org.hatask.internal.link;
 
-import org.hatask.internal.execute.TaskCodec;
+import org.hatask.internal.attempt.TaskCodec;
 
 /** The settings and components that all links of this node share. */
 record LinkContext(

@@ -13,10 +13,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.cluster.Node;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.Frame;
 import org.hatask.internal.link.protocol.FrameCodec;
@@ -136,7 +136,7 @@ public final class LinkTransport implements AutoCloseable {
      * stages must neither block nor call {@link Outcome#decode()}. Cancelling the future requests the node to stop the
      * attempt, and does not wait.
      *
-     * @param arguments the result of {@link org.hatask.internal.execute.TaskCodec#writeArguments}
+     * @param arguments the result of {@link org.hatask.internal.attempt.TaskCodec#writeArguments}
      */
     public CompletableFuture<Outcome> send(Node target, Attempt attempt, byte[] arguments) {
         return route(target, PendingCall.of(callIds.incrementAndGet(), attempt, arguments));

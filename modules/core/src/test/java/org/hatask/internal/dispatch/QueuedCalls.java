@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.health.NodeHealthGate;
 import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 

@@ -4,6 +4,7 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.withSettings;
 
 import java.util.concurrent.Callable;
+import org.hatask.internal.attempt.ArgumentSource;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.proxy.TaskProxies;
 import org.springframework.beans.factory.BeanFactory;

@@ -2,6 +2,8 @@ package org.hatask.internal.execute;
 
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Map;
 import org.hatask.Balance;
 import org.hatask.HaTask;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefaults;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskDefinitionFactory;

@@ -7,7 +7,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.link.protocol.Signal;
 import org.junit.jupiter.api.Test;
 

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.support.Extended;
 import org.hatask.support.net.TcpProxy;
 import org.junit.jupiter.api.AfterEach;

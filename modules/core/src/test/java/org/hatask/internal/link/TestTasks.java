@@ -28,6 +28,9 @@ import org.hatask.NodeLoss;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.TaskResultException;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.BalanceSettings;
 import org.hatask.internal.definition.DirectSettings;
@@ -39,10 +42,7 @@ import org.hatask.internal.definition.Signature;
 import org.hatask.internal.definition.StoredSettings;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RunningAttempts;
-import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
 
 /** Provides tasks from string to string, whose behaviour the test defines. */

@@ -14,7 +14,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.link.tcp.BundleTls;
 import org.hatask.support.Extended;
 import org.hatask.support.TestCertificates;

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.hatask.HaException;
 import org.hatask.TaskState;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
@@ -23,7 +24,6 @@ import org.hatask.internal.durable.schedule.CoordinatedScheduler;
 import org.hatask.internal.durable.schedule.Schedule;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.WorkerSettings;
-import org.hatask.internal.execute.Outcome;
 import org.jspecify.annotations.Nullable;
 
 /** Performs the background work of the {@link DurableRuntime} when a test asks for it. One test at a time may use the instance. */

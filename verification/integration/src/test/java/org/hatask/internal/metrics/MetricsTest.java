@@ -30,7 +30,7 @@ import org.hatask.TaskKey;
 import org.hatask.integration.TaskOperator;
 import org.hatask.integration.TestNodes;
 import org.hatask.integration.WithoutLogin;
-import org.hatask.internal.execute.TaskObserver;
+import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.support.Extended;
 import org.hatask.support.metrics.Documented;
 import org.hatask.support.metrics.Scrape;

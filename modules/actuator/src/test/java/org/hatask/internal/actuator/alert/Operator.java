@@ -15,9 +15,9 @@ import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.status.Finding;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
-import org.hatask.internal.execute.Attempt;
 
 /**
  * Records what an operator sees of a {@link SimulatedCluster}: the status of each member, the chat, and where work runs. A subject is the

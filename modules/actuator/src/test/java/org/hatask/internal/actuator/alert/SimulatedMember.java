@@ -24,6 +24,11 @@ import org.hatask.HaTask;
 import org.hatask.Role;
 import org.hatask.internal.actuator.alert.SimulatedCluster.Run;
 import org.hatask.internal.actuator.report.HaReport;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.RecentDurations;
+import org.hatask.internal.attempt.Refusal;
+import org.hatask.internal.attempt.SlotListener;
 import org.hatask.internal.cluster.Assignment;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Master;
@@ -32,13 +37,8 @@ import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.SimulatedDispatcher;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.RecentDurations;
-import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.RunningAttempts.OpenAttempt;
 import org.hatask.internal.execute.RunningAttempts.Overrun;
-import org.hatask.internal.execute.SlotListener;
 import org.jspecify.annotations.Nullable;
 
 /** Models one process of a {@link SimulatedCluster}: its clock, its view and its executor. Its {@link SimulatedNode} has the real parts. */

@@ -28,6 +28,7 @@ public final class StackTraceCodec {
 
     /** The packages whose frames are removed from the top of the caller's stack trace. */
     static final List<String> ENGINE_PACKAGES = List.of(
+            "org.hatask.internal.attempt.",
             "org.hatask.internal.codec.",
             "org.hatask.internal.execute.",
             "org.hatask.internal.dispatch.",

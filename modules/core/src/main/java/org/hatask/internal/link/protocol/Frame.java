@@ -1,9 +1,9 @@
 package org.hatask.internal.link.protocol;
 
 import java.util.Map;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Refusal;
-import org.hatask.internal.execute.SlotListener;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Refusal;
+import org.hatask.internal.attempt.SlotListener;
 
 /**
  * A unit of the protocol that two nodes speak on an established connection ({@code Link}). One message

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.Refusal;
 import org.hatask.internal.cluster.Partition;
-import org.hatask.internal.execute.Outcome;
-import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.text.OneLine;
 
 /**

@@ -3,10 +3,11 @@ package org.hatask.internal.codec.exceptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.Stream;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.codec.StateFormat;
 import org.hatask.internal.codec.format.ValueCodecException;
 import org.hatask.internal.dispatch.Dispatcher;
-import org.hatask.internal.execute.TaskCodec;
+import org.hatask.internal.execute.Nesting;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.intercept.HaTaskInterceptor;
 import org.hatask.internal.link.LinkTransport;
@@ -25,6 +26,7 @@ class StackTraceCodecTest {
         assertThat(Stream.of(
                                 StateFormat.class,
                                 TaskCodec.class,
+                                Nesting.class,
                                 Dispatcher.class,
                                 HaTaskInterceptor.class,
                                 LinkTransport.class)

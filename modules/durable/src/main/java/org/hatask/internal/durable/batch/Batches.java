@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.hatask.BatchState;
 import org.hatask.BatchStatus;
 import org.hatask.TaskState;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -28,7 +29,6 @@ import org.hatask.internal.durable.worker.ClaimedTask;
 import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.durable.worker.Job;
 import org.hatask.internal.durable.worker.TaskFeature;
-import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.execute.TaskExecutor;
 import org.jspecify.annotations.Nullable;
 

@@ -19,6 +19,8 @@ import org.hatask.BatchStatus;
 import org.hatask.HaException;
 import org.hatask.TaskResultException;
 import org.hatask.TaskState;
+import org.hatask.internal.attempt.CodecException;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskFailure;
@@ -26,8 +28,6 @@ import org.hatask.internal.durable.model.TaskJson;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.UnreadableTaskException;
-import org.hatask.internal.execute.CodecException;
-import org.hatask.internal.execute.TaskCodec;
 import org.hatask.internal.value.ChildValue;
 import org.jspecify.annotations.Nullable;
 

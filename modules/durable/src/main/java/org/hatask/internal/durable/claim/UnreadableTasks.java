@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Node;
@@ -26,7 +27,6 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.model.UnreadableGroup;
 import org.hatask.internal.durable.worker.BackgroundJobs;
 import org.hatask.internal.durable.worker.Job;
-import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.text.Durations;
 
 /**

@@ -1,6 +1,6 @@
 package org.hatask.internal.durable.model;
 
-import org.hatask.internal.execute.CodecException;
+import org.hatask.internal.attempt.CodecException;
 import org.jspecify.annotations.Nullable;
 
 /** Thrown if this node cannot read a stored value that a task needs. If this ends the task's method, the task waits for another node. */

@@ -9,15 +9,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.hatask.HaTaskTimeoutException;
 import org.hatask.NodeLoss;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.dispatch.RetryPolicy;
 import org.hatask.internal.durable.model.Avoidance;
+import org.hatask.internal.durable.model.FailureText;
 import org.hatask.internal.durable.model.StoredTimes;
 import org.hatask.internal.durable.model.TaskFailure;
-import org.hatask.internal.execute.DatabaseOutages;
-import org.hatask.internal.execute.FailureText;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.health.DatabaseOutages;
 import org.hatask.internal.text.OneLine;
 import org.jspecify.annotations.Nullable;
 

@@ -3,12 +3,12 @@ package org.hatask.internal.durable.schedule;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.TaskCodec;
 
 /**
  * Holds the parts of this node that stored schedules use.

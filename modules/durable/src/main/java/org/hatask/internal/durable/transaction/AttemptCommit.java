@@ -5,11 +5,11 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.Checkpoint.Change;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.transaction.AttemptTransactions.Success;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package org.hatask.internal.durable.transaction;
 
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.TaskRecord;
-import org.hatask.internal.execute.Outcome;
 
 /** Does the worker's part of recording an attempt, which is the same with and without a transaction. Thread-safe. */
 public interface AttemptRecorder {

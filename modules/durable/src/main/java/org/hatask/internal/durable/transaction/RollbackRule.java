@@ -7,7 +7,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.aopalliance.intercept.MethodInvocation;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.execute.TransactionalCall;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;

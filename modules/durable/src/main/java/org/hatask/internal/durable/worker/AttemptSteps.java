@@ -8,14 +8,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.hatask.TaskStep;
 import org.hatask.TaskStoreException;
+import org.hatask.internal.attempt.CodecException;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.durable.model.Checkpoint;
 import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.model.UnreadableTaskException;
 import org.hatask.internal.durable.transaction.AttemptTransactions;
-import org.hatask.internal.execute.CodecException;
 import org.hatask.internal.execute.Journal;
 import org.hatask.internal.execute.RerunError;
-import org.hatask.internal.execute.TaskCodec;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the named steps of one attempt, and keeps their results in the {@link Checkpoint}. Thread-safe. */

@@ -7,13 +7,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.hatask.TaskContext;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.balance.RoleRouter;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.durable.model.TaskStore;
-import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.TaskExecutor;
 
 /**

@@ -8,12 +8,12 @@ import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.hatask.Role;
+import org.hatask.internal.attempt.Attempt;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.cluster.TaskLimit;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.transaction.Claim;
-import org.hatask.internal.execute.Attempt;
-import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RerunError;
 import org.jspecify.annotations.Nullable;
 

@@ -19,10 +19,10 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.NodeLoss;
+import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.definition.NodeConcurrency;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.worker.ClaimedTask.ClaimState;
-import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.pool.FairShares;
 import org.jspecify.annotations.Nullable;
 

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import java.util.Map;
 

@@ -1,7 +1,8 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.durable.model;
 
 import java.util.List;
 import java.util.Objects;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.text.OneLine;
 
 /** Describes an exception for operators. The root cause comes early, because the store and the status shorten the text. */

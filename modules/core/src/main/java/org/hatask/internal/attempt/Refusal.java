@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 /** Why a node did not start an attempt. The order of the constants is part of the wire protocol. */
 public enum Refusal {

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -23,6 +23,7 @@ import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -18,6 +18,7 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.link.protocol.CallBody;
 import org.hatask.support.Fixtures;
 import org.junit.jupiter.api.Tag;

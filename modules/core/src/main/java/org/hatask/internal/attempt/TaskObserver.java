@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import java.util.List;
 import org.hatask.internal.cluster.Node;
@@ -123,6 +123,24 @@ public interface TaskObserver {
          * @param tookNanos the time since the method was called
          */
         void finished(Outcome outcome, long tookNanos);
+
+        /** Returns an observer that reports each event to the inner observer, and then to this one. */
+        default RunObserver around(RunObserver inner) {
+            RunObserver outer = this;
+            return new RunObserver() {
+                @Override
+                public void returned() {
+                    inner.returned();
+                    outer.returned();
+                }
+
+                @Override
+                public void finished(Outcome outcome, long tookNanos) {
+                    inner.finished(outcome, tookNanos);
+                    outer.finished(outcome, tookNanos);
+                }
+            };
+        }
     }
 
     /** How a call ended. */

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import java.time.Duration;
 import org.hatask.internal.cluster.Partition;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param callerNode the id of the calling node
  * @param callerContext the result of {@code CallerContext.capture} on the caller's thread; may be empty
  * @param trace the trace to which the attempt belongs
- * @param depth how many tasks enclose the call; see {@link Nesting}
+ * @param depth how many tasks enclose the call; see {@code Nesting}
  * @param keys the keys that determine the order of a direct call
  * @param slotListener receives the reports for a caller that counts the slots of the node; otherwise null
  */

@@ -1,11 +1,13 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.hatask.HaTask;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 
 class ValueCopierTest {

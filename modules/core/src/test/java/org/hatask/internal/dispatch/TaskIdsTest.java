@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.dispatch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

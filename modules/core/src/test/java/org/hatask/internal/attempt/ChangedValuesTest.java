@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -20,6 +20,7 @@ import org.hatask.HaTask;
 import org.hatask.TaskResultException;
 import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.hatask.spi.TaskMigration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
@@ -15,6 +15,7 @@ import org.hatask.HaTask;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Tag;
 
 /** Checks that arbitrary input is either deserialized to the declared types or rejected with the expected exception. */
@@ -55,7 +56,7 @@ class ArgumentFuzz {
         "{\".ref\":3,\".type\":0}",
         "{\".type\":\"java.util.TreeMap\",\".value\":[null,",
         "{\".type\":\"java.util.LinkedHashSet\",\".value\":[",
-        "\".type\":\"org.hatask.internal.execute.ArgumentFuzz$Book\"",
+        "\".type\":\"org.hatask.internal.attempt.ArgumentFuzz$Book\"",
         "\".type\":\"[[Ljava.lang.Object;\",\".value\":[",
         "\".type\":\"java.lang.Error\",\".with\":[\"m\"],\".cause\":{",
         "{\".doubles\":\"P/AAAAAAAAA=\"}",

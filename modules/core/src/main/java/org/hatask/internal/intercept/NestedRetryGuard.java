@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.intercept;
 
 import java.io.Serializable;
 import java.util.Set;
@@ -6,6 +6,7 @@ import org.aopalliance.aop.Advice;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.hatask.internal.codec.Supertypes;
+import org.hatask.internal.execute.StopGuard;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;

@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -15,6 +15,7 @@ import org.hatask.HaTask;
 import org.hatask.RemoteTaskException;
 import org.hatask.TaskArgumentException;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.Tasks;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -177,7 +178,7 @@ class HostileJsonTest {
     void aNamedClassThatDoesNotFitIsNotInitialized() {
         String gadget = "{\".type\":\"" + Gadget.class.getName() + "\",\"name\":\"x\"}";
 
-        assertRefused("leaf", gadget, "leaf is not a valid org.hatask.internal.execute.HostileJsonTest$Leaf");
+        assertRefused("leaf", gadget, "leaf is not a valid org.hatask.internal.attempt.HostileJsonTest$Leaf");
         assertRefused("text", gadget, "");
         read("leaf", "{\"name\":null,\"count\":1,\"unknown\":" + gadget + "}");
 

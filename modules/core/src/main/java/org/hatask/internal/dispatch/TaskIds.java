@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.dispatch;
 
 import java.math.BigInteger;
 import java.security.SecureRandom;

@@ -1,11 +1,15 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.dispatch;
 
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
+import org.hatask.internal.attempt.ArgumentSource;
+import org.hatask.internal.attempt.Outcome;
+import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.execute.TaskInvoker;
 import org.jspecify.annotations.Nullable;
 
 /**

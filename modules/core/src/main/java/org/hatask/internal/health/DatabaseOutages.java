@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.health;
 
 import java.sql.SQLException;
 import java.sql.SQLNonTransientConnectionException;
@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.hatask.StoreUnavailableException;
+import org.hatask.internal.attempt.Outcome;
 
 /** Recognizes the failures that a lost or read-only database connection causes. Classes of optional libraries are given by name. */
 public final class DatabaseOutages {

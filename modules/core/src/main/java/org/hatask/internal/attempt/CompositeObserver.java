@@ -1,4 +1,4 @@
-package org.hatask.internal.execute;
+package org.hatask.internal.attempt;
 
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
@@ -59,27 +59,11 @@ record CompositeObserver(TaskObserver first, TaskObserver second) implements Tas
 
     @Override
     public RunObserver runStarted(Attempt attempt, AttemptOrigin origin) {
-        return nest(first.runStarted(attempt, origin), second.runStarted(attempt, origin));
+        return first.runStarted(attempt, origin).around(second.runStarted(attempt, origin));
     }
 
     @Override
     public RunObserver scheduledRunStarted(TaskDefinition task) {
-        return nest(first.scheduledRunStarted(task), second.scheduledRunStarted(task));
-    }
-
-    static RunObserver nest(RunObserver outer, RunObserver inner) {
-        return new RunObserver() {
-            @Override
-            public void returned() {
-                inner.returned();
-                outer.returned();
-            }
-
-            @Override
-            public void finished(Outcome outcome, long tookNanos) {
-                inner.finished(outcome, tookNanos);
-                outer.finished(outcome, tookNanos);
-            }
-        };
+        return first.scheduledRunStarted(task).around(second.scheduledRunStarted(task));
     }
 }
