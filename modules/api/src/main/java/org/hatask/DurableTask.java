@@ -49,7 +49,7 @@ public interface DurableTask {
     @Nullable
     String idempotencyKey();
 
-    /** Returns the text of the {@link TaskKey} argument, or null. {@link HaTasks#list} returns only its first 200 characters. */
+    /** Returns the text of the {@link TaskKey} argument, or null. A list of tasks contains only its first 200 characters. */
     @Nullable
     String key();
 

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Submits, finds, awaits and cancels durable tasks. An instance is available as a bean. Calling the method of a durable task also submits the task;
+ * Submits, finds, awaits, cancels and deletes durable tasks. An instance is available as a bean. Calling the method of a durable task also submits the task;
  * use this interface when you need the task's id or further options.
  *
  * <pre>
@@ -140,6 +140,21 @@ public interface HaTasks {
     List<DurableTask> list(@Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost);
 
     /**
+     * Returns one page of the tasks with this name and {@link TaskKey}, newest submission first. Idempotency keys do not match.
+     *
+     * @param task the name of a task with {@link Delivery#DURABLE}
+     * @param key the argument of the {@code @TaskKey} parameter; numbers are widened as in a Java call, so {@code 42} matches a
+     *     {@code long}
+     * @param states the states to select, or an empty set for all states
+     * @param after the last task of the previous page, even if it has been deleted since; null for the first page
+     * @param atMost the page size, 1 to 1000; a shorter page is the last one
+     * @throws IllegalArgumentException if this node has no such durable task with a {@code @TaskKey}, if the key is null, empty or of
+     *     another type than the parameter, or if the page size is out of range
+     */
+    List<DurableTask> listByKey(
+            String task, Object key, Set<TaskState> states, @Nullable DurableTask after, int atMost);
+
+    /**
      * Returns a future for the result of a task. Cancelling the future does not cancel the task; use {@link #cancel} for that. An id
      * is no permission, so check first that the task belongs to your user.
      *
@@ -173,6 +188,36 @@ public interface HaTasks {
      * @throws IllegalStateException if the task is a child that its {@linkplain #batch batch} has not released yet
      */
     boolean cancel(String taskId);
+
+    /**
+     * {@linkplain #cancel Cancels} all tasks with this name and {@link TaskKey}, including those with an unresolved failure. Does not
+     * wait for running tasks to stop, and leaves the {@link TaskState#STAGED} children of batches. Schedules and batches continue.
+     *
+     * <p>The tasks are changed in many small transactions. After an exception, some may be cancelled, and you can repeat the call.
+     *
+     * @param task the name of a task with {@link Delivery#DURABLE}
+     * @param key the argument of the {@code @TaskKey} parameter, as for {@link #listByKey}
+     * @return how many tasks were cancelled or asked to stop, and how many are still unfinished or have an unresolved failure
+     * @throws IllegalArgumentException if {@link #listByKey} would refuse the name or the key
+     * @throws IllegalStateException if the thread is in an open transaction, because a rollback could not undo the change
+     */
+    RemovalResult cancelByKey(String task, Object key);
+
+    /**
+     * Deletes all finished tasks with this name and {@link TaskKey}, with their checkpoints and steps, and frees their idempotency keys.
+     * Leaves unfinished tasks and failures that halt an {@linkplain Limit#ordered() ordered} key, so call {@link #cancelByKey} first.
+     * Also leaves the children of batches, which are deleted with their batch, and the parents of unfinished batches. The task of a
+     * {@linkplain HaTask#onFailure() failure handler} has no key, and keeps its copy of the arguments.
+     *
+     * <p>The tasks are deleted in many small transactions. After an exception, some may be deleted, and you can repeat the call.
+     *
+     * @param task the name of a task with {@link Delivery#DURABLE}
+     * @param key the argument of the {@code @TaskKey} parameter, as for {@link #listByKey}
+     * @return how many tasks were deleted, and how many are still stored
+     * @throws IllegalArgumentException if {@link #listByKey} would refuse the name or the key
+     * @throws IllegalStateException if the thread is in an open transaction, because a rollback could not undo the change
+     */
+    RemovalResult deleteByKey(String task, Object key);
 
     /**
      * Gives a new set of attempts to a task that is {@link TaskState#FAILED}, is {@link TaskState#PARKED}, or waits because no node could

@@ -15,6 +15,7 @@ import java.lang.annotation.Target;
  *   <li>With {@link Balance#CONSISTENT_HASH}, the key selects the node. Other strategies ignore the key.
  *   <li>The keys of a durable task take turns, so that the backlog of one key does not delay the other keys. A {@link Limit} can apply
  *       to each key, and can keep the tasks of a key in order.
+ *   <li>{@link HaTasks} can list, cancel and delete the durable tasks of a key.
  * </ul>
  *
  * <pre>

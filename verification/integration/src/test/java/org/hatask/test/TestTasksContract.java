@@ -283,6 +283,19 @@ abstract class TestTasksContract {
     }
 
     @Test
+    void theTasksOfAKeyAreCancelledAndDeleted() {
+        shop.book("a", 1);
+        shop.book("b", 1);
+
+        assertThat(tasks.cancelByKey("shop.book", "a").changed()).isOne();
+        assertThat(tasks.deleteByKey("shop.book", "a").changed()).isOne();
+
+        testTasks.runDue();
+        assertThat(testTasks.submitted()).hasSize(1);
+        assertThat(events).containsExactly("b1");
+    }
+
+    @Test
     void runNowKeepsTheCheckpointAndTheAttempts() throws IOException {
         shop.export();
         assertThatThrownBy(testTasks::runDue).hasMessage("page 1");

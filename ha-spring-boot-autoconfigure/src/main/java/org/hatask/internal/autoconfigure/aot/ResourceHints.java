@@ -11,6 +11,7 @@ import org.hatask.internal.value.Events;
 import org.hatask.internal.value.FailedTaskValue;
 import org.hatask.internal.value.NodeValue;
 import org.hatask.internal.value.PartitionValue;
+import org.hatask.internal.value.RemovalResultValue;
 import org.hatask.internal.value.ScheduleValue;
 import org.hatask.internal.value.TimingValue;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ public final class ResourceHints implements RuntimeHintsRegistrar {
                 FailedTaskValue.class,
                 NodeValue.class,
                 PartitionValue.class,
+                RemovalResultValue.class,
                 ScheduleValue.class,
                 TimingValue.class)) {
             binding.registerReflectionHints(hints.reflection(), type.getNestMembers());

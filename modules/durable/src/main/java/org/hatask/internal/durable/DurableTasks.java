@@ -23,6 +23,7 @@ import org.hatask.HaException;
 import org.hatask.HaTaskRejectedException;
 import org.hatask.HaTaskTimeoutException;
 import org.hatask.HaTasks;
+import org.hatask.RemovalResult;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskContext;
 import org.hatask.TaskException;
@@ -133,8 +134,18 @@ public final class DurableTasks implements HaTasks, DurableCalls {
      * @throws IllegalArgumentException if this node has no such durable task, or the arguments do not match its parameters
      */
     CheckedCall checkCall(String task, @Nullable Object[] arguments) {
-        requireArgument(task, "name of the task");
+        TaskDefinition definition = requireDurable(task);
         requireArgument(arguments, "array of arguments (to pass a single null argument, write (Object) null)");
+        int expected = definition.signature().parameterTypes().size();
+        if (arguments.length != expected) {
+            throw new IllegalArgumentException("Task '" + task + "' takes " + expected
+                    + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");
+        }
+        return checkArguments(definition, ArgumentWidening.widen(definition, arguments));
+    }
+
+    private TaskDefinition requireDurable(String task) {
+        requireArgument(task, "name of the task");
         TaskDefinition definition = registry.get()
                 .find(task)
                 .orElseThrow(() -> new IllegalArgumentException(
@@ -144,12 +155,7 @@ public final class DurableTasks implements HaTasks, DurableCalls {
                     + "' is not durable: annotate it with @HaTask(delivery = DURABLE). Durable tasks are "
                     + durableNames() + ".");
         }
-        int expected = definition.signature().parameterTypes().size();
-        if (arguments.length != expected) {
-            throw new IllegalArgumentException("Task '" + task + "' takes " + expected
-                    + (expected == 1 ? " argument" : " arguments") + ", not " + arguments.length + ".");
-        }
-        return checkArguments(definition, ArgumentWidening.widen(definition, arguments));
+        return definition;
     }
 
     private CheckedCall checkArguments(TaskDefinition definition, @Nullable Object[] arguments) {
@@ -506,11 +512,38 @@ public final class DurableTasks implements HaTasks, DurableCalls {
     @Override
     public List<DurableTask> list(
             @Nullable String task, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
+        return page(task, null, states, after, atMost);
+    }
+
+    @Override
+    public List<DurableTask> listByKey(
+            String task, Object key, Set<TaskState> states, @Nullable DurableTask after, int atMost) {
+        return page(task, checkKey(task, key), states, after, atMost);
+    }
+
+    private List<DurableTask> page(
+            @Nullable String task,
+            TaskQuery.@Nullable Key key,
+            Set<TaskState> states,
+            @Nullable DurableTask after,
+            int atMost) {
         requireArgument(states, "set of states");
         TaskQuery.Position position = after == null ? null : TaskQuery.Position.of(after);
-        return reads.journal().withProgress(reads.list(new TaskQuery(task, states, position, atMost))).stream()
+        TaskQuery query = new TaskQuery(task, states, key, null, position, atMost);
+        return reads.journal().withProgress(reads.list(query)).stream()
                 .map(TaskRecord::view)
                 .toList();
+    }
+
+    /** Refuses a wrong name or type, because the result would otherwise say that the key has no tasks. */
+    private TaskQuery.Key checkKey(String task, Object key) {
+        requireArgument(key, "key");
+        String text = ArgumentWidening.keyOf(requireDurable(task), key);
+        if (text.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "The key must not be empty, because it would select all tasks whose @TaskKey argument is null.");
+        }
+        return TaskQuery.Key.taskKey(text);
     }
 
     @Override
@@ -617,6 +650,26 @@ public final class DurableTasks implements HaTasks, DurableCalls {
             TransactionResult.rejectWaitsInTransaction(taskId);
         }
         return cancelled;
+    }
+
+    @Override
+    public RemovalResult cancelByKey(String task, Object key) {
+        requireNoTransaction("cancelByKey", task);
+        return commands.cancelByKey(task, checkKey(task, key));
+    }
+
+    @Override
+    public RemovalResult deleteByKey(String task, Object key) {
+        requireNoTransaction("deleteByKey", task);
+        return commands.deleteByKey(task, checkKey(task, key));
+    }
+
+    private static void requireNoTransaction(String method, String task) {
+        if (Transaction.isOpen()) {
+            throw new IllegalStateException("HaTasks." + method + "(…) was called for task '" + task
+                    + "' in an open transaction. No task is changed, because a rollback could not undo the change."
+                    + " Call the method after the commit, for example in a durable task that is not @Transactional.");
+        }
     }
 
     @Override

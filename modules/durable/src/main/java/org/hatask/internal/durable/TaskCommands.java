@@ -1,8 +1,13 @@
 package org.hatask.internal.durable;
 
+import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.hatask.RemovalResult;
+import org.hatask.TaskState;
 import org.hatask.internal.durable.admin.BulkChange;
 import org.hatask.internal.durable.admin.TaskFilter;
 import org.hatask.internal.durable.admin.TaskPage;
@@ -11,11 +16,13 @@ import org.hatask.internal.durable.model.TaskChange;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.Transitions;
+import org.hatask.internal.value.RemovalResultValue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes stored tasks, for operators and for the application. {@link #cancel}, {@link #retry} and {@link #runNow} need only a task store,
- * and {@link #dismissSchedules} works on every node. The other commands need a running manager. Thread-safe.
+ * Changes stored tasks, for operators and for the application. {@link #cancel}, {@link #cancelByKey}, {@link #retry} and
+ * {@link #runNow} need only a task store, and {@link #dismissSchedules} works on every node. The other commands need a running
+ * manager. Thread-safe.
  */
 public record TaskCommands(TaskManager manager, TaskReads reads) {
 
@@ -102,6 +109,50 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
             manager.mode().refreshFailures();
         }
         return result;
+    }
+
+    /** Implements {@link org.hatask.HaTasks#cancelByKey}. */
+    public RemovalResult cancelByKey(String task, TaskQuery.Key key) {
+        Set<TaskState> states = EnumSet.complementOf(EnumSet.of(TaskState.SUCCEEDED, TaskState.CANCELLED));
+        TaskFilter filter = new TaskFilter(task, states, key, null, false, null, null);
+        // The newest tasks are cancelled first, so the cancellation of a task that halts an ordered key starts no later task.
+        long cancelled = changeAllChunks(BulkChange.Action.CANCEL, filter);
+        return countLeft(cancelled, filter, left -> !left.state().isFinished() || left.allowsCancel());
+    }
+
+    /** Implements {@link org.hatask.HaTasks#deleteByKey}. */
+    public RemovalResult deleteByKey(String task, TaskQuery.Key key) {
+        TaskFilter filter = new TaskFilter(task, Set.of(), key, null, false, null, null);
+        return countLeft(changeAllChunks(BulkChange.Action.DELETE, filter), filter, left -> true);
+    }
+
+    private long changeAllChunks(BulkChange.Action action, TaskFilter filter) {
+        long changed = 0;
+        TaskQuery.Position next = null;
+        do {
+            BulkChange.Result chunk = changeAll(action, filter, next);
+            changed += chunk.changed();
+            next = chunk.next();
+        } while (next != null);
+        return changed;
+    }
+
+    /** Searches again, so that the result also counts the tasks that were submitted or released during the command. */
+    private RemovalResult countLeft(long changed, TaskFilter filter, Predicate<TaskRecord> isLeft) {
+        long left = 0;
+        Set<String> batchIds = new HashSet<>();
+        TaskQuery.Position next = null;
+        do {
+            TaskPage page = reads.search(filter, next, BulkChange.MAX_TASKS);
+            for (TaskRecord task : page.tasks().stream().filter(isLeft).toList()) {
+                left++;
+                if (task.batch() != null) {
+                    batchIds.add(task.batch().batchId());
+                }
+            }
+            next = page.next();
+        } while (next != null);
+        return new RemovalResultValue(changed, left, batchIds);
     }
 
     /** Stops all nodes from claiming tasks of this name. Running tasks continue. */

@@ -12,7 +12,7 @@ import org.hatask.internal.durable.model.Transitions;
 import org.hatask.internal.durable.schedule.Schedules;
 import org.jspecify.annotations.Nullable;
 
-/** Deletes finished tasks for an operator, unless a batch or an ordered key still depends on them. Thread-safe. */
+/** Deletes finished tasks before their retention is over, unless a batch or an ordered key still depends on them. Thread-safe. */
 record TaskDeletion(TaskStore store, Batches batches, Schedules schedules, Predicate<TaskRecord> haltsKey) {
 
     void delete(TaskRecord task) {

@@ -10,12 +10,14 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.hatask.Delivery;
 import org.hatask.FailedTask;
 import org.hatask.HaSchedules;
 import org.hatask.HaTask;
 import org.hatask.HaTasks;
 import org.hatask.TaskContext;
+import org.hatask.TaskKey;
 import org.hatask.TaskState;
 import org.hatask.Timing;
 import org.hatask.integration.TaskOperator;
@@ -61,6 +63,9 @@ class EncryptedTasksTest {
 
         @HaTask(delivery = Delivery.DURABLE, onFailure = "bank.refund")
         public void charge(String account) {}
+
+        @HaTask(delivery = Delivery.DURABLE)
+        public void close(@TaskKey String account) {}
 
         @HaTask(delivery = Delivery.DURABLE)
         public void refund(FailedTask failed) {
@@ -117,6 +122,22 @@ class EncryptedTasksTest {
         assertThat(tasks.list("bank.pay", Set.of(TaskState.FAILED), 10).toString())
                 .contains("Account " + SECRET);
         assertThat(tables()).contains(id).doesNotContain(SECRET);
+    }
+
+    @Test
+    void theTasksOfAnEncryptedKeyAreCancelledAndDeleted() {
+        HaTasks tasks = start(ENCRYPT);
+        String longKey = SECRET.repeat(100);
+        List<String> ids = Stream.of(SECRET, longKey, longKey + "2")
+                .map(key -> tasks.prepare("bank.close", key).startAfter(Duration.ofDays(1)).submit().id())
+                .toList();
+
+        for (String key : List.of(SECRET, longKey)) {
+            assertThat(tasks.cancelByKey("bank.close", key).changed()).isOne();
+            assertThat(tasks.deleteByKey("bank.close", key).changed()).isOne();
+        }
+
+        assertThat(tables()).contains(ids.get(2)).doesNotContain(ids.get(0), ids.get(1), SECRET);
     }
 
     @Test

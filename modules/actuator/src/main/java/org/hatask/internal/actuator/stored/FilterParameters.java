@@ -78,7 +78,7 @@ public record FilterParameters(
         return new TaskFilter(
                 task == null ? null : task.strip(),
                 states.isEmpty() ? defaultStates : states,
-                key,
+                key == null ? null : TaskQuery.Key.anyKey(key),
                 error,
                 unresolved == null ? defaultUnresolved : unresolved.equals("true"),
                 asOf == null ? defaultAsOf : parseTime("asOf", asOf),

@@ -11,11 +11,10 @@ import org.hatask.internal.durable.model.TaskRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects tasks for an operator. A null component selects all tasks. The store finds some components {@linkplain #query in an index}, and
+ * Selects the tasks of a search or a command. A null component selects all tasks. The store finds some components {@linkplain #query in an index}, and
  * {@link #test} checks the other components.
  *
  * @param states empty for all states
- * @param anyKey see {@link TaskQuery#anyKey}
  * @param error the id or the type of an {@link ErrorGroup}
  * @param unresolved whether to select only the tasks with an unresolved failure
  * @param asOf selects only the tasks that were already in one of the states at this time
@@ -24,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public record TaskFilter(
         @Nullable String task,
         Set<TaskState> states,
-        @Nullable String anyKey,
+        TaskQuery.@Nullable Key key,
         @Nullable String error,
         boolean unresolved,
         @Nullable Instant asOf,
@@ -34,14 +33,14 @@ public record TaskFilter(
     /** Returns the query for one page of the tasks to test. */
     TaskQuery query(TaskQuery.@Nullable Position after, int atMost) {
         return failedFrom == null
-                ? new TaskQuery(task, states, anyKey, null, after, atMost)
+                ? new TaskQuery(task, states, key, null, after, atMost)
                 : new TaskQuery(task, Set.of(), null, failedFrom, after, atMost);
     }
 
     @Override
     public boolean test(TaskRecord candidate) {
         return includes(candidate.state())
-                && (anyKey == null || candidate.hasKey(anyKey))
+                && (key == null || key.matches(candidate))
                 && (!unresolved || candidate.failedAt() != null)
                 && (asOf == null
                         || stateAt(candidate, asOf).filter(this::includes).isPresent())

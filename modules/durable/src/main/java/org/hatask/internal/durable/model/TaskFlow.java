@@ -42,9 +42,12 @@ public record TaskFlow(
     }
 
     TaskFlow summary() {
-        return key == null || key.codePointCount(0, key.length()) <= MAX_SUMMARY_KEY
-                ? this
-                : new TaskFlow(
-                        key.substring(0, key.offsetByCodePoints(0, MAX_SUMMARY_KEY)), priority, ordered, predecessor);
+        return key == null ? this : new TaskFlow(summaryOf(key), priority, ordered, predecessor);
+    }
+
+    static String summaryOf(String key) {
+        return key.codePointCount(0, key.length()) <= MAX_SUMMARY_KEY
+                ? key
+                : key.substring(0, key.offsetByCodePoints(0, MAX_SUMMARY_KEY));
     }
 }

@@ -12,8 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param task the task name, or null for all names
  * @param states the states, or empty for all states
- * @param anyKey a {@linkplain TaskFlow#key task key} or an idempotency key, of at most {@value #MAX_KEY} characters; null for all tasks. If
- *     several tasks have had one idempotency key, the store finds only the task that owns it
+ * @param key null for all tasks
  * @param failedFrom selects the {@linkplain TaskRecord#failedAt unresolved failures} from this time on; null for all tasks. No index
  *     combines it with states or a key
  * @param after the position of the last task on the previous page, or null for the first page
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public record TaskQuery(
         @Nullable String task,
         Set<TaskState> states,
-        @Nullable String anyKey,
+        @Nullable Key key,
         @Nullable Instant failedFrom,
         @Nullable Position after,
         int atMost) {
@@ -30,15 +29,11 @@ public record TaskQuery(
     /** The maximum page size. */
     public static final int MAX = 1000;
 
-    /** The maximum length of {@link #anyKey}. A {@linkplain TaskRecord#summary summary} contains a key of this length completely. */
+    /** The maximum length of a text that an operator searches for. A {@linkplain TaskRecord#summary summary} contains a key of this length. */
     public static final int MAX_KEY = TaskFlow.MAX_SUMMARY_KEY;
 
     public TaskQuery {
         states = Set.copyOf(states);
-        if (anyKey != null && anyKey.length() > MAX_KEY) {
-            throw new IllegalArgumentException(
-                    "The key must have at most " + MAX_KEY + " characters, not " + anyKey.length());
-        }
         checkPageSize(atMost);
     }
 
@@ -67,11 +62,35 @@ public record TaskQuery(
     /** Returns whether the task belongs in the list. */
     public boolean matches(TaskRecord candidate) {
         Instant failedAt = candidate.failedAt();
-        return (anyKey == null || candidate.hasKey(anyKey))
+        return (key == null || key.matches(candidate))
                 && (failedFrom == null || (failedAt != null && !failedAt.isBefore(failedFrom)))
                 && (task == null || task.equals(candidate.task()))
                 && (states.isEmpty() || states.contains(candidate.state()))
                 && (after == null || after.isBefore(timeOf(candidate), candidate.id()));
+    }
+
+    /**
+     * Selects the tasks with one {@linkplain TaskFlow#key task key}.
+     *
+     * @param includesIdempotencyKeys whether to select also the tasks that own the text as their idempotency key
+     */
+    public record Key(String text, boolean includesIdempotencyKeys) {
+
+        public static Key taskKey(String text) {
+            return new Key(text, false);
+        }
+
+        public static Key anyKey(String text) {
+            return new Key(text, true);
+        }
+
+        /** Checks a task that the store has found by the hash of the whole key. A summary has only the start of a long key. */
+        public boolean matches(TaskRecord task) {
+            String stored = task.flow().key();
+            return text.equals(stored)
+                    || TaskFlow.summaryOf(text).equals(stored)
+                    || (includesIdempotencyKeys && text.equals(task.idempotencyKey()));
+        }
     }
 
     /**

@@ -201,11 +201,6 @@ public record TaskRecord(
         return isWaiting() && !unreadableOn.isEmpty();
     }
 
-    /** Returns whether the text is the key or the idempotency key of the task. */
-    public boolean hasKey(String anyKey) {
-        return anyKey.equals(flow.key()) || anyKey.equals(idempotencyKey);
-    }
-
     /** Returns whether an operator can retry the task. */
     public boolean allowsRetry() {
         return state == TaskState.FAILED || state == TaskState.PARKED || isUnreadable();

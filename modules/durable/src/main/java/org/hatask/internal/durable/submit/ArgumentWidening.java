@@ -3,6 +3,7 @@ package org.hatask.internal.durable.submit;
 import java.lang.reflect.Type;
 import java.util.List;
 import java.util.Optional;
+import org.hatask.internal.definition.BalanceSettings;
 import org.hatask.internal.definition.KotlinFunctions;
 import org.hatask.internal.definition.TaskDefinition;
 import org.jspecify.annotations.Nullable;
@@ -29,13 +30,33 @@ public final class ArgumentWidening {
     public static @Nullable Object[] widen(TaskDefinition task, @Nullable Object[] arguments) {
         @Nullable Object[] widened = arguments.clone();
         for (int i = 0; i < widened.length; i++) {
-            Object argument =
-                    KotlinFunctions.unbox(widened[i], task.signature().method().getParameterTypes()[i]);
-            widened[i] = argument == null
-                    ? null
-                    : widen(boxed(task.signature().parameterTypes().get(i)), argument);
+            widened[i] = widen(task, i, widened[i]);
         }
         return widened;
+    }
+
+    /**
+     * Returns the key of a call that has this argument for the {@link org.hatask.TaskKey} parameter.
+     *
+     * @throws IllegalArgumentException if the task has no such parameter, or the argument does not match it
+     */
+    public static String keyOf(TaskDefinition task, Object argument) {
+        if (!task.flow().isKeyed()) {
+            throw new IllegalArgumentException("Task '" + task + "' has no key. Annotate a parameter with @TaskKey.");
+        }
+        int index = task.flow().keyParameter();
+        Object widened = widen(task, index, argument);
+        Class<?> expected = boxed(task.signature().parameterTypes().get(index));
+        if (!expected.isInstance(widened)) {
+            throw new IllegalArgumentException("The key of task '" + task + "' must be of type "
+                    + expected.getTypeName() + ", not " + argument.getClass().getTypeName() + ".");
+        }
+        return BalanceSettings.key(widened);
+    }
+
+    private static @Nullable Object widen(TaskDefinition task, int index, @Nullable Object argument) {
+        Object unboxed = KotlinFunctions.unbox(argument, task.signature().method().getParameterTypes()[index]);
+        return unboxed == null ? null : widen(boxed(task.signature().parameterTypes().get(index)), unboxed);
     }
 
     private static Object widen(Class<?> expected, Object argument) {

@@ -61,13 +61,13 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
 
     List<TaskRecord> list(TaskQuery query) {
         List<String> tasks = query.task() == null ? possibleNames(query) : List.of(query.task());
-        String anyKey = query.anyKey();
+        TaskQuery.Key key = query.key();
         List<TaskRecord> page = list(tasks, query);
-        if (anyKey == null) {
+        if (key == null || !key.includesIdempotencyKeys()) {
             return page;
         }
         List<String> owners = tasks.stream()
-                .flatMap(task -> idempotencyKeyOwner(task, anyKey).stream())
+                .flatMap(task -> idempotencyKeyOwner(task, key.text()).stream())
                 .filter(id -> page.stream().noneMatch(listed -> listed.id().equals(id)))
                 .toList();
         return Stream.concat(
@@ -116,7 +116,7 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
     }
 
     private List<IndexEntry> positions(List<String> tasks, TaskQuery query, IndexEntry after, int atMost) {
-        String taskKey = query.anyKey();
+        TaskQuery.Key taskKey = query.key();
         Instant failedFrom = query.failedFrom();
         String time = failedFrom == null ? "submitted_at" : "failed_at";
         String pages = failedFrom == null
@@ -130,7 +130,7 @@ record ListQueries(TaskStoreConnections connections, NameQueries names, CorruptR
             parameters.put("failedFrom", failedFrom);
         } else if (taskKey != null) {
             connections.checkTables(); // Loads the secret of the hash.
-            parameters.put("key", connections.encryptedColumns().keyHash(taskKey));
+            parameters.put("key", connections.encryptedColumns().keyHash(taskKey.text()));
         }
         return SubqueryBatch.inChunks(
                         connections,

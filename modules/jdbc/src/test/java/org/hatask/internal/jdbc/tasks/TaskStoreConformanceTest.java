@@ -1016,14 +1016,17 @@ public abstract class TaskStoreConformanceTest {
         submit(task("mail").idempotencyKey("other").build(store).withFlow(new TaskFlow(key + " ", 0, false, null)));
         store.runMaintenance();
 
-        assertThat(store.list(new TaskQuery(null, Set.of(), key, null, null, 2)))
+        TaskQuery.Key anyKey = TaskQuery.Key.anyKey(key);
+        assertThat(store.list(new TaskQuery(null, Set.of(), anyKey, null, null, 2)))
                 .containsExactly(newest.summary(), both.summary());
-        assertThat(store.list(new TaskQuery(null, Set.of(), key, null, TaskQuery.Position.of(both), 10)))
+        assertThat(store.list(new TaskQuery(null, Set.of(), anyKey, null, TaskQuery.Position.of(both), 10)))
                 .containsExactly(owner.summary(), finished.summary());
-        assertThat(store.list(new TaskQuery("mail", Set.of(TaskState.PENDING), key, null, null, 10)))
+        assertThat(store.list(new TaskQuery("mail", Set.of(TaskState.PENDING), anyKey, null, null, 10)))
                 .containsExactly(both.summary());
-        assertThat(store.list(new TaskQuery(null, Set.of(), "shop\0", null, null, 10)))
+        assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Key.anyKey("shop\0"), null, null, 10)))
                 .isEmpty();
+        assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Key.taskKey(key), null, null, 10)))
+                .containsExactly(newest.summary(), both.summary(), finished.summary());
     }
 
     @Test
