@@ -6,8 +6,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Configures further attempts after a task has thrown an exception or timed out. For a direct call, these rules also apply when the
- * executing node is lost. For the loss of a durable task or a scheduled run, see {@link HaTask#onNodeLoss()}.
+ * Configures further attempts after a task has thrown an exception or timed out. A direct call is also retried after
+ * the loss of its node. For a stored task, {@link HaTask#onNodeLoss()} decides that.
  *
  * <pre>
  * // Up to four attempts, with pauses of about 1s, 2s and 4s.
@@ -15,22 +15,10 @@ import java.lang.annotation.Target;
  * public void upload(Document document) { ... }
  * </pre>
  *
- * <p>With {@code maxAttempts} greater than 1, the method may run more than once for one call, so it should be idempotent.
- * {@link TaskContext#taskId()} is the same for all attempts and can serve as an idempotency key.
+ * <p><b>A retry repeats the method's effects,</b> so make the method idempotent. {@link TaskContext#taskId()} is the
+ * same in all attempts, and can serve as an idempotency key.
  *
- * <p>A durable task or a scheduled run gets eight attempts after a lost database connection, unless its retry allows more for that
- * exception. If the database is read-only, the attempts continue for about an hour. {@link NodeLoss#FAIL} turns these minimums off.
- * So does {@link #noRetryFor()}, if it matches the thrown exception itself and not only a cause.
- *
- * <p>A newly stored {@linkplain TaskContext#step(String, Class, TaskStep) step} starts the count of failures and the pauses again, at most
- * 100 times for a task.
- *
- * <p>If a node cannot be reached or refuses a call, the method has not started. Such a call always moves to another node and uses up
- * no attempt. An interruption for a shutdown, a hand-over or a lost lease uses up no attempt either.
- *
- * <p>Retries of direct calls are also limited per node by {@code ha.dispatch.retry-budget}. When that budget is used up, a failed call
- * throws its last error, with a suppressed exception that gives the reason. A retry after the loss of a node needs no budget.
- * A direct call with retries is repeated after up to ten interruptions without using up an attempt.
+ * <p>See "Calls" and "When a durable task fails".
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
