@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * report the same concern, and a shorter concern may be missed. A node that stops does not end its concerns. The events need
  * Spring Boot's actuator on the class path.
  */
-public interface ConcernEvent {
+public interface ConcernEvent extends HaEvent {
 
     /** Returns an opaque id, which is the same for the start and the end of a concern, on all nodes, and if the concern returns. */
     String id();

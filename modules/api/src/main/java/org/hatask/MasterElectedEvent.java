@@ -4,7 +4,7 @@ import java.time.Instant;
 import org.hatask.internal.value.Events;
 
 /** Reports that a node has become the master of the cluster. Published on every node. */
-public interface MasterElectedEvent {
+public interface MasterElectedEvent extends HaEvent {
 
     /** Returns the id of the new master. */
     String node();

@@ -3,7 +3,7 @@ package org.hatask;
 import org.hatask.internal.value.Events;
 
 /** Reports that this node has become the master of the cluster. Published on that node only. */
-public interface MasterGainedEvent {
+public interface MasterGainedEvent extends HaEvent {
 
     /** Returns the epoch of the new mastership. */
     long epoch();

@@ -6,7 +6,7 @@ import org.hatask.internal.value.Events;
  * Reports that this node is no longer the master of the cluster. The event arrives after the loss, and so cannot protect a write. Use
  * {@link TaskContext#checkMaster()} or {@link JdbcFence} for that.
  */
-public interface MasterLostEvent {
+public interface MasterLostEvent extends HaEvent {
 
     /** Returns the epoch that has ended. */
     long epoch();

@@ -10,7 +10,7 @@ import org.hatask.internal.value.Events;
  *
  * <p>Published on this node only. Each node also evaluates its own calls, so two nodes may report different statuses for the same node.
  */
-public interface NodeHealthChangedEvent {
+public interface NodeHealthChangedEvent extends HaEvent {
 
     /** Returns the node whose status has changed. */
     HaNode node();

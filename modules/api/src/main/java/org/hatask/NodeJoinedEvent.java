@@ -6,7 +6,7 @@ import org.hatask.internal.value.Events;
  * Reports that a node has joined the cluster. Published on every node. A starting node also publishes one event for each existing
  * member.
  */
-public interface NodeJoinedEvent {
+public interface NodeJoinedEvent extends HaEvent {
 
     /** Returns the new member. */
     HaNode node();

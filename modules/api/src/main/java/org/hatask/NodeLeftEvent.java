@@ -3,7 +3,7 @@ package org.hatask;
 import org.hatask.internal.value.Events;
 
 /** Reports that a node has left the cluster because it stopped, died or was cut off. */
-public interface NodeLeftEvent {
+public interface NodeLeftEvent extends HaEvent {
 
     /** Returns the last known description of the node. */
     HaNode node();

@@ -10,7 +10,7 @@ import org.hatask.internal.value.Events;
  * <p>Use this event only to free cached data. To detect outdated data, index the cache by {@link TaskContext#partition()} and {@link
  * TaskContext#epoch()}.
  */
-public interface PartitionsLostEvent {
+public interface PartitionsLostEvent extends HaEvent {
 
     /** Returns the epoch that has ended, by partition name, for example {@code accounts/17}. */
     Map<String, Long> epochs();

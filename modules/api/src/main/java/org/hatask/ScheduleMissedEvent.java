@@ -7,7 +7,7 @@ import org.hatask.internal.value.Events;
  * Reports that no node started a scheduled run on time, for example because all nodes were down or busy, or the task was paused.
  * Published on the node that starts the late run or skips it.
  */
-public interface ScheduleMissedEvent {
+public interface ScheduleMissedEvent extends HaEvent {
 
     /** Returns the name of the task. */
     String task();

@@ -6,7 +6,7 @@ import org.hatask.internal.value.Events;
  * Reports that a durable task was recovered from a node that died or could not renew its lease. Published only on the node that
  * performed the recovery.
  */
-public interface TaskReassignedEvent {
+public interface TaskReassignedEvent extends HaEvent {
 
     /** Returns the name of the task. */
     String task();

@@ -5,7 +5,7 @@
  *   <li>{@link org.hatask.TaskContext} describes the running attempt to the method.
  *   <li>{@link org.hatask.HaCluster}, {@link org.hatask.HaTasks} and {@link org.hatask.HaSchedules} are beans for membership, durable
  *       tasks and schedules.
- *   <li>The types named {@code *Event} are Spring application events. Receive them with {@code @EventListener}. They are published
+ *   <li>The subtypes of {@link org.hatask.HaEvent} are Spring application events. Receive them with {@code @EventListener}. They are published
  *       asynchronously on a thread of HA Task, so a slow listener delays later events.
  *   <li>{@link org.hatask.HaException} is the base class of the exceptions.
  * </ul>

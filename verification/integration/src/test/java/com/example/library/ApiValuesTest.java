@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.hatask.BatchResult;
@@ -27,6 +28,7 @@ import org.hatask.Delivery;
 import org.hatask.DurableTask;
 import org.hatask.FailedTask;
 import org.hatask.HaCluster;
+import org.hatask.HaEvent;
 import org.hatask.HaNode;
 import org.hatask.HaPartition;
 import org.hatask.HaSchedule;
@@ -51,6 +53,7 @@ import org.hatask.Timing;
 import org.hatask.autoconfigure.HaTaskStoreAutoConfiguration;
 import org.hatask.integration.Boot;
 import org.hatask.integration.EngineAlone;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.support.EachGeneration;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -60,6 +63,7 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.event.EventListener;
 import org.springframework.http.MediaType;
 import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -111,11 +115,20 @@ class ApiValuesTest {
         }
     }
 
+    static class Listener {
+        final List<HaEvent> received = new CopyOnWriteArrayList<>();
+
+        @EventListener
+        void on(HaEvent event) {
+            received.add(event);
+        }
+    }
+
     @Configuration(proxyBeanMethods = false)
     @EngineAlone
     @Boot.ImportDataSource
     @ImportAutoConfiguration(HaTaskStoreAutoConfiguration.class)
-    @Import(Desk.class)
+    @Import({Desk.class, Listener.class})
     static class Application {}
 
     @RestController
@@ -219,6 +232,29 @@ class ApiValuesTest {
         assertThat(paused.nextTime()).isNotNull();
         assertThat(paused.dueAt()).isNull();
         assertThat(never).extracting(HaSchedule::nextTime, HaSchedule::dueAt).containsOnlyNulls();
+    }
+
+    @Test
+    void oneListenerReceivesEveryEvent(HaTestCluster cluster) {
+        HaTestNode n1 = cluster.node("n1");
+        List<HaEvent> received = n1.bean(Listener.class).received;
+        List<HaEvent> events = List.of(
+                values.concern(),
+                values.elected(),
+                values.gained(),
+                values.lost(),
+                values.health(),
+                values.joined(),
+                values.left(),
+                values.partitionsGained(),
+                values.partitionsLost(),
+                values.missed(),
+                values.reassigned());
+        await().until(() -> received.stream().anyMatch(MasterElectedEvent.class::isInstance));
+
+        events.forEach(n1.bean(ClusterParts.class).events()::publish);
+
+        await().untilAsserted(() -> assertThat(received).containsSubsequence(events));
     }
 
     @Test

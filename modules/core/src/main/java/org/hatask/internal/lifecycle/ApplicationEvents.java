@@ -3,6 +3,7 @@ package org.hatask.internal.lifecycle;
 import java.time.Duration;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.function.BooleanSupplier;
+import org.hatask.HaEvent;
 import org.hatask.internal.coordination.store.CoordinationProblems;
 import org.hatask.internal.coordination.store.Loop;
 import org.hatask.internal.supervision.EngineThreads;
@@ -29,7 +30,7 @@ final class ApplicationEvents implements AutoCloseable {
     private final ThreadPoolExecutor eventThread;
 
     /** The event that the application's listeners are handling now, or null. */
-    private volatile @Nullable Object currentEvent;
+    private volatile @Nullable HaEvent currentEvent;
 
     /**
      * Creates a publisher that schedules its checks for hanging listeners on {@code loop}, the single thread that runs
@@ -45,7 +46,7 @@ final class ApplicationEvents implements AutoCloseable {
     }
 
     /** Queues an event. {@code stillTrue} is evaluated just before delivery, and the event is dropped if the result is false. */
-    void publish(Object event, BooleanSupplier stillTrue) {
+    void publish(HaEvent event, BooleanSupplier stillTrue) {
         eventThread.execute(() -> {
             if (stillTrue.getAsBoolean()) {
                 currentEvent = event;
@@ -55,7 +56,7 @@ final class ApplicationEvents implements AutoCloseable {
         });
     }
 
-    private void deliver(Object event) {
+    private void deliver(HaEvent event) {
         try {
             publisher.publishEvent(event);
             currentEvent = null;
@@ -71,7 +72,7 @@ final class ApplicationEvents implements AutoCloseable {
         }
     }
 
-    private void warnIfStillRunning(Object event) {
+    private void warnIfStillRunning(HaEvent event) {
         if (currentEvent == event) {
             String text = "an application event listener is still handling " + event + " after "
                     + Durations.format(SLOW_LISTENER_THRESHOLD)

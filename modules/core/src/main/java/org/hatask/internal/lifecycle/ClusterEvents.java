@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import org.hatask.HaEvent;
 import org.hatask.MasterGainedEvent;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterView;
@@ -191,7 +192,7 @@ public final class ClusterEvents implements ClusterListener, MastershipListener,
     }
 
     /** Publishes an event without logging the event. */
-    public void publish(Object event) {
+    public void publish(HaEvent event) {
         applicationEvents.publish(event, () -> true);
     }
 

@@ -3,6 +3,7 @@ package org.hatask.internal.durable.schedule;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.hatask.HaEvent;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
 import org.hatask.internal.definition.TaskDefinition;
@@ -25,7 +26,7 @@ public record SchedulingNode(
         List<TaskDefinition> declaredTasks,
         Supplier<String> taskIds,
         Consumer<TaskRecord> onChanged,
-        Consumer<Object> events) {
+        Consumer<HaEvent> events) {
 
     Node self() {
         return cluster.view().self();

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.hatask.HaEvent;
 import org.hatask.Role;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
@@ -45,7 +46,7 @@ public record DurableDependencies(
         Supplier<Map<String, TaskStatistics.Totals>> directCalls,
         Predicate<TaskDefinition> isScheduleEnabled,
         Executor callbacks,
-        Consumer<Object> events,
+        Consumer<HaEvent> events,
         boolean standalone,
         String storeAdvice) {
 

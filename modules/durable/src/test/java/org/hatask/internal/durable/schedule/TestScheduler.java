@@ -3,6 +3,7 @@ package org.hatask.internal.durable.schedule;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
+import org.hatask.HaEvent;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
@@ -23,7 +24,7 @@ public final class TestScheduler {
     private final TaskStore store;
     private int lastId;
 
-    public TestScheduler(TaskStore store, ClusterState cluster, Consumer<Object> events, TaskDefinition... tasks) {
+    public TestScheduler(TaskStore store, ClusterState cluster, Consumer<HaEvent> events, TaskDefinition... tasks) {
         this.store = store;
         incarnation = cluster.view().self().incarnation();
         worker = incarnation + ".1";
