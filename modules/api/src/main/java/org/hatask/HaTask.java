@@ -246,7 +246,8 @@ public @interface HaTask {
 
     /**
      * Selects the strategy that chooses a node for a direct call. The default is {@code ha.dispatch.balance}
-     * (round-robin).
+     * (round-robin). A method that sets a strategy needs a choice of nodes: direct delivery, the role {@code ANY} or
+     * {@code WORKER}, and {@link OffRole#FORWARD}. Otherwise the startup fails.
      *
      * <pre>
      * &#64;HaTask(balance = Balance.LEAST_ACTIVE)
@@ -258,7 +259,8 @@ public @interface HaTask {
 
     /**
      * Determines how a schedule handles times at which no node could start the task. By default, one run makes up for
-     * all missed times.
+     * all missed times. A method that sets another value must be durable or have {@code @Scheduled}. Otherwise the
+     * startup fails.
      *
      * <pre>
      * &#64;Scheduled(cron = "0 0 * * * *", zone = "UTC")

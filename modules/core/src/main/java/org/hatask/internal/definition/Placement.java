@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.hatask.Balance;
+import org.hatask.HaTask;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Labels;
@@ -75,10 +76,11 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         if (offRole == OffRole.SKIP) {
             checkSkippable(task, result);
         }
+        checkBalanceHasEffect(task, offRole);
         // In a group with one partition, no parameter selects the partition.
         boolean isPartitioned = partitions != null && partitions.getOrDefault(group, 1) > 1;
         BalanceSettings balance = group.isEmpty()
-                ? balance(task, role, defaultBalance)
+                ? balance(task, role, offRole, defaultBalance)
                 : new BalanceSettings(defaultBalance, isPartitioned ? task.keyParameter() : BalanceSettings.NO_KEY);
         return new Placement(role, group, requires(task), offRole, balance);
     }
@@ -96,9 +98,7 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         task.refuseForAllNodes(
                 task.scheduled(), "is scheduled", "Remove @HaTask, so that Spring runs the schedule on every node");
         task.refuseForAllNodes(
-                requireNonNullElse(task.override().balance(), task.annotation().balance()) != Balance.DEFAULT,
-                "sets balance, although no node is chosen",
-                "Remove balance");
+                task.ownBalance() != Balance.DEFAULT, "sets balance, although no node is chosen", "Remove balance");
         task.refuseForAllNodes(
                 requireNonNullElse(task.override().offRole(), task.annotation().offRole()) != OffRole.FORWARD,
                 "sets offRole, which keeps a call on the calling node",
@@ -171,19 +171,17 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         return labels;
     }
 
-    private static BalanceSettings balance(TaskMethod task, Role role, Balance defaultBalance) {
+    private static BalanceSettings balance(TaskMethod task, Role role, OffRole offRole, Balance defaultBalance) {
         Balance declared =
                 requireNonNullElse(task.override().balance(), task.annotation().balance());
         Balance balance = declared == Balance.DEFAULT ? defaultBalance : declared;
         int keyParameter = task.keyParameter();
-        if (task.isDurable()) {
-            checkNotBalanced(task, declared);
-            return new BalanceSettings(balance, keyParameter);
-        }
-        // No node is chosen for a MASTER or ALL task, so it needs no key if the strategy is merely the default.
+        // A task for which no node is chosen needs no key, unless the task itself sets the strategy.
+        boolean choosesNode = (role == Role.ANY || role == Role.WORKER) && offRole == OffRole.FORWARD;
         if (balance == Balance.CONSISTENT_HASH
                 && keyParameter == BalanceSettings.NO_KEY
-                && (role == Role.ANY || role == Role.WORKER || declared == balance)) {
+                && !task.isDurable()
+                && (choosesNode || task.ownBalance() == balance)) {
             throw task.invalid(
                     "is balanced by consistent hash but has no key parameter.",
                     "Annotate the key parameter with @TaskKey, or choose another strategy with"
@@ -193,14 +191,33 @@ public record Placement(Role role, String group, Set<String> requires, OffRole o
         return new BalanceSettings(balance, keyParameter);
     }
 
-    /** Durable tasks use no balancing strategy. A setting without an effect is rejected rather than ignored. */
-    private static void checkNotBalanced(TaskMethod task, Balance declared) {
-        if (declared != Balance.DEFAULT) {
+    /**
+     * Rejects a strategy that the task's own declaration makes useless. The topology does not count, because the same
+     * code must start in every topology. A property can take the choice of nodes away without a refusal, or restore it.
+     */
+    private static void checkBalanceHasEffect(TaskMethod task, OffRole offRole) {
+        if (task.isDurable() && task.ownBalance() != Balance.DEFAULT) {
             throw task.invalid(
-                    "is a durable task with balance = " + declared
+                    "is a durable task with balance = " + task.ownBalance()
                             + ", but durable tasks are not balanced: each node claims tasks when it has free slots.",
                     "Remove balance from @HaTask (or ha.tasks.\"[" + task.name()
                             + "]\".balance), or remove delivery = DURABLE.");
+        }
+        HaTask annotation = task.annotation();
+        if (!task.isAnnotatedItself() || annotation.balance() == Balance.DEFAULT) {
+            return;
+        }
+        if (annotation.role() == Role.MASTER && task.declaredRole() == Role.MASTER) {
+            throw task.invalid(
+                    "has balance = " + annotation.balance()
+                            + " and role = MASTER, but only the master runs this task, so no node is chosen.",
+                    "Remove balance, or choose the role ANY or WORKER. To spread keys over several masters, use a group.");
+        }
+        if (annotation.offRole() != OffRole.FORWARD && offRole != OffRole.FORWARD) {
+            throw task.invalid(
+                    "has balance = " + annotation.balance() + " and offRole = " + annotation.offRole()
+                            + ", but such a call stays on the calling node, so no node is chosen.",
+                    "Remove balance or offRole.");
         }
     }
 }

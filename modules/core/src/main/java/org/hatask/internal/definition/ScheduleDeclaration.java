@@ -46,8 +46,14 @@ final class ScheduleDeclaration {
         if (expressions != null) {
             readTimings(expressions);
         }
-        Misfire misfire = Objects.requireNonNullElse(
-                source.override().misfire(), source.annotation().misfire());
+        Misfire annotated = source.annotation().misfire();
+        // A durable task can get schedules from HaSchedules. The annotation of a type also covers its other methods.
+        if (annotated != Misfire.RUN_ONCE && source.isAnnotatedItself() && !source.isDurableOrScheduled()) {
+            throw source.invalid(
+                    "has misfire = " + annotated + ", but is neither durable nor scheduled, so it cannot miss a time.",
+                    "Remove misfire, or add @Scheduled. To create schedules with HaSchedules, set delivery = DURABLE.");
+        }
+        Misfire misfire = Objects.requireNonNullElse(source.override().misfire(), annotated);
         return new ScheduleSettings(source.scheduled(), timings, initialDelay, misfire);
     }
 

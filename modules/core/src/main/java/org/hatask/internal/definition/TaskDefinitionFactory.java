@@ -126,18 +126,18 @@ public final class TaskDefinitionFactory {
         String prefix = declared.isBlank() ? beanName : declared;
         String name = found.onMethod() && !declared.isBlank() ? declared : prefix + "." + KotlinFunctions.name(method);
         TaskOverride override = requireNonNullElse(overrides.apply(name), TaskOverride.NONE);
-        return new TaskMethod(name, beanName, beanClass, method, found.annotation(), override, placeholders);
+        return new TaskMethod(
+                name, beanName, beanClass, method, found.annotation(), found.onMethod(), override, placeholders);
     }
 
-    private TaskDefinition definition(TaskMethod task, @Nullable StringValueResolver expressions) {
+    TaskDefinition definition(TaskMethod task, @Nullable StringValueResolver expressions) {
         if (!OneLine.isClean(task.name())) {
             throw task.invalid(
                     "has a control character in its task name '" + OneLine.of(task.name()) + "'.",
                     "Set @HaTask(name) to a name without line breaks and invisible characters.");
         }
         Signature signature = Signature.read(task, format);
-        Role role = roles.apply(
-                requireNonNullElse(task.override().role(), task.annotation().role()));
+        Role role = roles.apply(task.declaredRole());
         Placement placement = Placement.read(task, signature.resultType(), role, defaultBalance, partitions);
         FlowSettings flow = new FlowDeclaration(task).read(role);
         return new TaskDefinition(

@@ -1,12 +1,16 @@
 package org.hatask.internal.definition;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.hatask.Balance;
 import org.hatask.Delivery;
 import org.hatask.HaTask;
+import org.hatask.Role;
 import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -18,6 +22,7 @@ import org.springframework.scheduling.annotation.Scheduled;
  * One annotated method of a bean, with its properties. The parts of a {@link TaskDefinition} are read from it.
  *
  * @param name the name of the task in the cluster
+ * @param isAnnotatedItself whether the annotation is on the method, also as a composed or an inherited one, and not on a type
  * @param override the properties of this task below {@code ha.tasks}
  * @param placeholders resolves <code>${…}</code>
  */
@@ -27,6 +32,7 @@ record TaskMethod(
         Class<?> beanClass,
         Method method,
         HaTask annotation,
+        boolean isAnnotatedItself,
         TaskOverride override,
         UnaryOperator<String> placeholders) {
 
@@ -45,6 +51,16 @@ record TaskMethod(
 
     boolean isDurableOrScheduled() {
         return isDurable() || scheduled();
+    }
+
+    /** Returns the role before the topology changes it. */
+    Role declaredRole() {
+        return requireNonNullElse(override.role(), annotation.role());
+    }
+
+    /** Returns the strategy that is set for this task alone, and so neither by a type's annotation nor by the default. */
+    Balance ownBalance() {
+        return requireNonNullElse(override.balance(), isAnnotatedItself ? annotation.balance() : Balance.DEFAULT);
     }
 
     boolean hasAsync() {
