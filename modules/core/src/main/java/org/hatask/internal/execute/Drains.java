@@ -287,7 +287,11 @@ public final class Drains {
         awaitedTasks = names;
     }
 
-    /** Sets the check for a running attempt that is {@linkplain #setAwaitedTasks awaited}. The names are set only some time after a drain has started. */
+    /**
+     * Sets the check for a running attempt that is {@linkplain #setAwaitedTasks awaited}. The names are set only some time
+     * after a drain has started. A cycle prevents a constructor parameter: the check belongs to the durable module, and
+     * needs the executor that owns this object.
+     */
     public void setAwaitedCheck(Predicate<Attempt> check) {
         isAwaitedNow = check;
     }

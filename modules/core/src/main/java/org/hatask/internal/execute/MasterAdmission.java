@@ -1,6 +1,5 @@
 package org.hatask.internal.execute;
 
-import java.util.function.Predicate;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +11,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MasterAdmission {
 
+    /** Reports the state of the {@code @MasterOnly} beans. Must not block. */
+    public interface MasterBeans {
+
+        /** The beans of a node without a {@code @MasterOnly} bean. */
+        MasterBeans NONE = beanName -> false;
+
+        /** Returns whether the bean is {@code @MasterOnly} and not started, so that its tasks are refused. */
+        boolean isStopped(String beanName);
+    }
+
     private final Mastership mastership;
+    private final MasterBeans beans;
 
     /**
      * The epoch of the cluster's mastership whose promotion is complete, or 0 if tasks are refused. A hand-over does
@@ -20,20 +30,14 @@ public final class MasterAdmission {
      */
     private volatile long openEpoch;
 
-    private volatile Predicate<String> isStopped = bean -> false;
-
-    public MasterAdmission(Mastership mastership) {
+    public MasterAdmission(Mastership mastership, MasterBeans beans) {
         this.mastership = mastership;
+        this.beans = beans;
     }
 
     /** Starts to admit tasks of this epoch. The lease is still checked for every task. */
     public void open(long epoch) {
         openEpoch = epoch;
-    }
-
-    /** Refuses the tasks of the beans whose names match, which are {@code @MasterOnly} beans that are not started. */
-    public void refuseTasksOf(Predicate<String> stoppedBeans) {
-        isStopped = stoppedBeans;
     }
 
     /** Refuses new tasks from now on. Running tasks continue. */
@@ -65,7 +69,7 @@ public final class MasterAdmission {
             return new Outcome.Refused(
                     Refusal.NOT_MASTER, "node " + nodeId + " is being promoted or is handing over its mastership");
         }
-        return isStopped.test(bean)
+        return beans.isStopped(bean)
                 ? new Outcome.Refused(
                         Refusal.NOT_MASTER, "the @MasterOnly bean '" + bean + "' is not started on node " + nodeId)
                 : null;

@@ -71,6 +71,7 @@ public final class TaskExecutor implements AutoCloseable {
     private final Drains drains;
     private final CallerContext callerContext;
     private final TaskObserver observer;
+    private final RunListener runListener;
     private final ArgumentChanges argumentChanges;
     private final BooleanSupplier inTestTransaction;
 
@@ -92,16 +93,21 @@ public final class TaskExecutor implements AutoCloseable {
 
     private final Map<String, RecentDurations> durations = new ConcurrentHashMap<>();
     private final WaitLimit waitLimit = new WaitLimit();
-    private volatile RunListener runListener = (attempt, outcome, tookNanos) -> {};
-    private volatile RunListener outcomeListener = (attempt, outcome, tookNanos) -> {};
     private volatile boolean paused;
 
-    /**
-     * Receives the outcome of each attempt whose method was called, before the caller does. A failure after a new step is left out,
-     * because the task has advanced on this node. Must not block.
-     */
+    /** Receives the outcome of each attempt whose method was called, before the caller does. Must not block. */
     public interface RunListener {
-        void finished(Attempt attempt, Outcome outcome, long tookNanos);
+
+        /** Ignores all outcomes. */
+        RunListener NONE = (attempt, outcome, tookNanos, isEvidence) -> {};
+
+        /**
+         * Handles one outcome.
+         *
+         * @param isEvidence whether the outcome counts for the health of this node. A failure after a new step does not,
+         *     because the task has advanced on this node
+         */
+        void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean isEvidence);
     }
 
     /**
@@ -118,14 +124,17 @@ public final class TaskExecutor implements AutoCloseable {
             CallerContext callerContext,
             ArgumentChanges argumentChanges,
             BooleanSupplier inTestTransaction,
-            IdleSleep idleSleep) {
+            IdleSleep idleSleep,
+            MasterAdmission.MasterBeans masterBeans,
+            RunListener runListener) {
+        this.runListener = runListener;
         this.idleSleep = idleSleep;
         this.argumentChanges = argumentChanges;
         this.inTestTransaction = inTestTransaction;
         this.callerContext = callerContext;
         this.observer = observer;
         this.mastership = mastership;
-        this.masterAdmission = new MasterAdmission(mastership);
+        this.masterAdmission = new MasterAdmission(mastership, masterBeans);
         this.self = self;
         this.invoker = invoker;
         this.threadState = new ThreadState(invoker.classLoader(), callerContext);
@@ -402,10 +411,8 @@ public final class TaskExecutor implements AutoCloseable {
         if (reported.showsDuration()) {
             waitLimit.recordRun(runningAttempt.task(), tookNanos, nanoTime.getAsLong());
         }
-        if (reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep()) {
-            runListener.finished(attempt, reported, tookNanos);
-        }
-        outcomeListener.finished(attempt, reported, tookNanos);
+        boolean isEvidence = reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep();
+        runListener.finished(attempt, reported, tookNanos, isEvidence);
         attempts.finish(runningAttempt, outcome);
     }
 
@@ -445,7 +452,10 @@ public final class TaskExecutor implements AutoCloseable {
         return paused;
     }
 
-    /** Sets the source of the collectors for the children of batches. */
+    /**
+     * Sets the source of the collectors for the children of batches. A cycle prevents a constructor parameter: the
+     * batches of the durable module need this executor.
+     */
     public void collectChildrenWith(Children.Factory factory) {
         methodCaller.collectChildrenWith(factory);
     }
@@ -457,15 +467,6 @@ public final class TaskExecutor implements AutoCloseable {
     /** Captures the user, the thread-local values and the trace of the current thread as the text of a {@link StoredContext}. */
     public String captureForStore(String taskName) {
         return new StoredContext(callerContext.captureForStore(taskName), observer.submitting(taskName)).text();
-    }
-
-    public void reportRunsTo(RunListener listener) {
-        runListener = listener;
-    }
-
-    /** Sets a listener that, unlike that of {@link #reportRunsTo}, also gets the failures of attempts that have finished a step. */
-    public void reportOutcomesTo(RunListener listener) {
-        outcomeListener = listener;
     }
 
     /** Returns the admission check for {@code MASTER} tasks, which is initially closed. */

@@ -26,6 +26,7 @@ import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.protocol.Signal;
 import org.hatask.internal.supervision.EngineThreads;
 import org.hatask.internal.supervision.GuardedScheduler;
+import org.hatask.internal.supervision.IdleSleep;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -68,9 +69,9 @@ public final class LinkTransport implements AutoCloseable {
     private final ServedCalls servedCalls = new ServedCalls();
     private final AtomicLong callIds = new AtomicLong();
     private final List<ReportListener> reportListeners = new CopyOnWriteArrayList<>();
+    private final IdleSleep idleSleep;
     private volatile Supplier<byte[]> statisticsSupplier = () -> new byte[0];
     private volatile Consumer<Signal> signalListener = signal -> {};
-    private volatile Runnable problemListener = () -> {};
 
     /**
      * Creates a transport. To accept links, the caller must then pass the {@link #acceptor()} to the connector.
@@ -83,6 +84,8 @@ public final class LinkTransport implements AutoCloseable {
      * @param report returns this node's report for each heartbeat; called on any thread, and must not block
      * @param settings timeouts and limits
      * @param connector opens the connections, and is closed with this transport
+     * @param reportListener receives the heartbeats of other nodes
+     * @param idleSleep is woken when a link closes, and repeatedly while a peer is unreachable
      */
     public LinkTransport(
             String cluster,
@@ -92,7 +95,11 @@ public final class LinkTransport implements AutoCloseable {
             TaskReceiver receiver,
             Supplier<NodeReport> report,
             LinkSettings settings,
-            Connector connector) {
+            Connector connector,
+            ReportListener reportListener,
+            IdleSleep idleSleep) {
+        this.idleSleep = idleSleep;
+        reportListeners.add(reportListener);
         this.report = report;
         this.closeTimeout = settings.closeTimeout();
         this.connector = connector;
@@ -112,7 +119,7 @@ public final class LinkTransport implements AutoCloseable {
         acceptor.expireHandshakes(now);
         servedCalls.expire(now);
         if (registry.peers().values().stream().anyMatch(peer -> !peer.isReachable(now))) {
-            problemListener.run();
+            idleSleep.wake();
         }
     }
 
@@ -228,7 +235,10 @@ public final class LinkTransport implements AutoCloseable {
         }
     }
 
-    /** Sets the receiver of the signals of other nodes. The listener is called on the thread that reads a link, and must not block. */
+    /**
+     * Sets the receiver of the signals of other nodes. The listener is called on the thread that reads a link, and must not
+     * block. A cycle prevents a constructor parameter: the receiver, in the durable module, also sends signals.
+     */
     public void setSignalListener(Consumer<Signal> listener) {
         signalListener = listener;
     }
@@ -275,14 +285,12 @@ public final class LinkTransport implements AutoCloseable {
         return report.get();
     }
 
-    /** Adds a listener for the reports and round-trip times of all future heartbeats. */
+    /**
+     * Adds a listener for the reports and round-trip times of all future heartbeats. A cycle keeps the meters out of the
+     * constructor: they also read the {@link #links()}.
+     */
     public void addReportListener(ReportListener listener) {
         reportListeners.add(listener);
-    }
-
-    /** Sets the listener that runs when a link closes, and repeatedly while a peer is unreachable or has overdue tasks. It must not block. */
-    public void setProblemListener(Runnable listener) {
-        problemListener = listener;
     }
 
     /**
@@ -308,7 +316,10 @@ public final class LinkTransport implements AutoCloseable {
         return response;
     }
 
-    /** Sets the source of this node's answers to {@link #poll}. The supplier is called on the thread {@code ha-link-statistics}. */
+    /**
+     * Sets the source of this node's answers to {@link #poll}. The supplier is called on the thread {@code ha-link-statistics}.
+     * A cycle prevents a constructor parameter: the source, in the actuator module, also polls other nodes.
+     */
     public void setStatisticsSupplier(Supplier<byte[]> ownStatistics) {
         statisticsSupplier = ownStatistics;
     }
@@ -368,7 +379,7 @@ public final class LinkTransport implements AutoCloseable {
         @Override
         public void onClosed(Link link, boolean timedOut) {
             monitor.onLinkClosed(link, timedOut);
-            problemListener.run();
+            idleSleep.wake();
             log.debug("Closed {}", link);
         }
 

@@ -7,6 +7,9 @@ import org.hatask.internal.link.protocol.NodeReport;
 @FunctionalInterface
 public interface ReportListener {
 
+    /** Ignores all heartbeats. */
+    ReportListener NONE = (nodeId, incarnation, report) -> {};
+
     /**
      * Handles the report from a heartbeat.
      *

@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.Role;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.masteronly.StandbyStatus.StandbyState;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.Timeouts;
@@ -27,7 +28,8 @@ import org.springframework.core.Ordered;
  * each mastership that the node holds. Thread-safe; the methods that the election calls do not block. The monitor
  * guards the replacement of a runner.
  */
-public final class MasterComponents implements EngineLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
+public final class MasterComponents
+        implements MasterAdmission.MasterBeans, EngineLifecycle, ApplicationListener<ApplicationContextEvent>, Ordered {
 
     /** The pause after a move for load balancing has restarted the components in vain. */
     private static final Duration REBALANCE_PAUSE = Duration.ofMinutes(10);
@@ -99,6 +101,7 @@ public final class MasterComponents implements EngineLifecycle, ApplicationListe
     }
 
     /** Returns whether the bean is a component whose lifecycle is not started, so that its tasks must wait. */
+    @Override
     public boolean isStopped(String beanName) {
         for (Component component : components) {
             if (component.definition.hasLifecycle()

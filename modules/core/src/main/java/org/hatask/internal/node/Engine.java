@@ -21,6 +21,7 @@ import org.hatask.internal.cluster.NodeTasks;
 import org.hatask.internal.codec.KnownBeans;
 import org.hatask.internal.coordination.membership.StoreLinkReports;
 import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.diagnosis.TaskCounter;
 import org.hatask.internal.dispatch.Dispatcher;
 import org.hatask.internal.dispatch.RetryBudget;
 import org.hatask.internal.execute.ArgumentChanges;
@@ -135,22 +136,18 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         health = newHealth();
         // Links in memory load no certificates, because these may not exist where tests run.
         linkPort = network == null ? new LinkPort(settings, cluster.identity, context) : null;
+        verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
+        RunHealth runHealth = newRunHealth();
 
         // The executor starts a thread, so the actions that the application can make fail come first.
-        executor = newExecutor(observer, tests);
-        verdict = new Verdict(cluster.state()::view, health, System::nanoTime);
-        MasterTaskWatch masterTasks = new MasterTaskWatch(executor::usualDuration);
-        executor.reportRunsTo((attempt, outcome, tookNanos) -> {
-            verdict.recordRun(attempt, outcome, tookNanos);
-            masterTasks.recordRun(attempt, outcome, tookNanos, System.nanoTime());
-        });
-        marks = new MarkPublisher(this, masterTasks, context, idleSleep);
+        executor = newExecutor(observer, tests, runHealth);
+        marks = new MarkPublisher(cluster, executor, runHealth, watchdog, this::tasks, context, idleSleep);
+        loads = new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
         memoryPort = network == null ? null : new MemoryPort(network);
         transport = newTransport(linkPort != null ? linkPort.connector() : Objects.requireNonNull(memoryPort));
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
 
-        loads = new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
         retryBudget = new RetryBudget(settings.retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
         chooser = new LoadBalancerNodeChooser(this::findLoadBalancer);
         dispatcher = new Dispatcher(
@@ -167,9 +164,6 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 observer,
                 new ValueCopier(codec));
 
-        executor.masterAdmission().refuseTasksOf(components::isStopped);
-        transport.addReportListener(loads);
-        transport.setProblemListener(idleSleep::wake);
         cluster.state().addObserver(idleSleep::wake);
         cluster.state().addListener((before, after) -> {
             loads.retainOnly(after.members());
@@ -193,7 +187,13 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return TaskObserver.of(observers);
     }
 
-    private TaskExecutor newExecutor(TaskObserver observer, TestSupport tests) {
+    /** Reads the executor lazily, because of a cycle: the executor reports its outcomes to the result. */
+    private RunHealth newRunHealth() {
+        MasterTaskWatch masterTasks = new MasterTaskWatch(task -> executor.usualDuration(task));
+        return new RunHealth(verdict, masterTasks, new TaskCounter(System.nanoTime()));
+    }
+
+    private TaskExecutor newExecutor(TaskObserver observer, TestSupport tests, RunHealth runHealth) {
         ArgumentChanges changes = new ArgumentChanges(codec, System::nanoTime);
         return new TaskExecutor(
                 settings.executor(),
@@ -205,7 +205,9 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 callers.context(),
                 changes,
                 tests::isInTestTransaction,
-                idleSleep);
+                idleSleep,
+                components,
+                runHealth);
     }
 
     /** Keeps the nodes' circuit breakers in the application's registry if there is one. */
@@ -228,7 +230,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         TaskReceiver receiver = new TaskReceiver(this::tasks, codec, executor);
         Supplier<NodeReport> report = () -> HealthReports.own(executor)
                 .withEpoch(cluster.election().mastership().heldEpoch());
-        return new LinkTransport(cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector);
+        return new LinkTransport(
+                cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector, loads, idleSleep);
     }
 
     /** Creates the built-in load balancer, which chooses among the instances of the supplier. */

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.hatask.OffRole;
 import org.hatask.Role;
 import org.hatask.internal.balance.RoleRouter;
@@ -19,10 +20,10 @@ import org.hatask.internal.cluster.NodeMarks;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.diagnosis.DiagnosisRounds;
-import org.hatask.internal.diagnosis.TaskCounter;
 import org.hatask.internal.execute.RunningAttempts;
-import org.hatask.internal.health.MasterTaskWatch;
+import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.health.OwnMarks;
 import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.health.Verdict;
@@ -50,7 +51,10 @@ public final class MarkPublisher {
     /** An attempt that runs so long after its stop is not just cleaning up. */
     private static final Duration LONG_STOP = Duration.ofSeconds(30);
 
-    private final Engine engine;
+    private final ClusterParts cluster;
+    private final TaskExecutor executor;
+    private final StuckTaskWatchdog watchdog;
+    private final Supplier<TaskRegistry> tasks;
     private final Verdict verdict;
     private final ConfigurableApplicationContext context;
     private final ApplicationFitness fitness;
@@ -68,25 +72,30 @@ public final class MarkPublisher {
     private List<VisibleMark> findings = List.of();
 
     MarkPublisher(
-            Engine engine, MasterTaskWatch masterTasks, ConfigurableApplicationContext context, IdleSleep idleSleep) {
-        this.engine = engine;
-        this.verdict = engine.verdict();
+            ClusterParts cluster,
+            TaskExecutor executor,
+            RunHealth runHealth,
+            StuckTaskWatchdog watchdog,
+            Supplier<TaskRegistry> tasks,
+            ConfigurableApplicationContext context,
+            IdleSleep idleSleep) {
+        this.cluster = cluster;
+        this.executor = executor;
+        this.watchdog = watchdog;
+        this.tasks = tasks;
+        this.verdict = runHealth.verdict();
         this.context = context;
         this.idleSleep = idleSleep;
-        marks = new OwnMarks(verdict, masterTasks);
-        TaskCounter counter = new TaskCounter(System.nanoTime());
-        rounds = new DiagnosisRounds(counter, System.nanoTime());
-        engine.executor()
-                .reportOutcomesTo((attempt, outcome, tookNanos) ->
-                        counter.recordRun(attempt, outcome, tookNanos, System.nanoTime()));
-        healthEvents = new HealthEvents(verdict.breakers(), engine.cluster().events());
+        marks = new OwnMarks(verdict, runHealth.masterTasks());
+        rounds = new DiagnosisRounds(runHealth.counter(), System.nanoTime());
+        healthEvents = new HealthEvents(verdict.breakers(), cluster.events());
         fitness = new ApplicationFitness(context, this::tick, idleSleep);
         context.addApplicationListener(fitness);
     }
 
     /** Sets the first marks. Called before the node joins the cluster. */
     synchronized void start() {
-        if (!started && !engine.cluster().settings.standalone()) {
+        if (!started && !cluster.settings.standalone()) {
             started = true;
             context.getBeanProvider(ReadinessGroup.class).ifAvailable(fitness::startPolling);
             tick();
@@ -98,17 +107,17 @@ public final class MarkPublisher {
      * health timer.
      */
     synchronized void tick() {
-        ClusterView view = engine.cluster().state().view();
+        ClusterView view = cluster.state().view();
         long now = System.nanoTime();
         // A standalone node publishes nothing, but its status needs these too.
-        RunningAttempts attempts = engine.executor().attempts();
-        engine.watchdog().check(attempts.overruns(StuckTaskWatchdog.OVERDUE_AFTER), view);
+        RunningAttempts attempts = executor.attempts();
+        watchdog.check(attempts.overruns(StuckTaskWatchdog.OVERDUE_AFTER), view);
         if (now - nextWorkCheckAt >= 0) {
             nextWorkCheckAt = now + WRITE_PAUSE.toNanos();
             boolean connected = view.isJoined()
-                    && engine.cluster().coordination().status().state() == Coordination.Connectivity.CONNECTED;
+                    && cluster.coordination().status().state() == Coordination.Connectivity.CONNECTED;
             rounds.update(view, connected, attempts.started(), now);
-            ownWork = rounds.report(engine.watchdog().state().tasks(), attempts.reportIgnoredStops(LONG_STOP));
+            ownWork = rounds.report(watchdog.state().tasks(), attempts.reportIgnoredStops(LONG_STOP));
         }
         boolean isActive = started && !context.isClosed();
         if (isActive && view.self().state() != NodeState.DRAINING) {
@@ -122,16 +131,16 @@ public final class MarkPublisher {
     }
 
     private void updateOwnMarks(ClusterView view, long now) {
-        String stuck = engine.watchdog().state().unfit();
+        String stuck = watchdog.state().unfit();
         NodeMarks before = view.self().marks();
         NodeMarks after = marks.next(
                 view,
-                engine.tasks().all(),
-                engine.executor().attempts().openMasterAttempts(),
+                tasks.get().all(),
+                executor.attempts().openMasterAttempts(),
                 fitness.isStarting(),
                 stuck != null ? stuck : fitness.problem(now),
                 now);
-        engine.executor().drains().setHangingTasks(marks.tasksToHandOver());
+        executor.drains().setHangingTasks(marks.tasksToHandOver());
         WorkReport work = ownWork;
         boolean hasChanged = !after.equals(before) || !work.equals(view.self().work());
         if (hasChanged || !after.equals(NodeMarks.NONE)) {
@@ -140,8 +149,8 @@ public final class MarkPublisher {
         boolean startingHasChanged = before.starting() != after.starting();
         if (hasChanged && (startingHasChanged || now - nextWriteAt >= 0)) {
             nextWriteAt = startingHasChanged ? now : now + WRITE_PAUSE.toNanos();
-            engine.cluster().state().updateSelf(self -> self.withMarks(after).withWork(work));
-            engine.cluster().membership().publishSelf();
+            cluster.state().updateSelf(self -> self.withMarks(after).withWork(work));
+            cluster.membership().publishSelf();
         }
     }
 
@@ -155,7 +164,7 @@ public final class MarkPublisher {
 
     /** Returns the work reports of this node and of all other members, by node id. */
     public synchronized Map<String, WorkReport> work() {
-        ClusterView view = engine.cluster().state().view();
+        ClusterView view = cluster.state().view();
         Map<String, WorkReport> work = new TreeMap<>();
         view.otherMembers().forEach(node -> work.put(node.id(), node.work()));
         work.put(view.self().id(), ownWork);
@@ -174,7 +183,7 @@ public final class MarkPublisher {
     }
 
     private void refreshFindings() {
-        ClusterView view = engine.cluster().state().view();
+        ClusterView view = cluster.state().view();
         List<VisibleMark> before = own(findings);
         findingsByIncarnation.clear();
         for (Node member : view.members()) {
@@ -204,7 +213,7 @@ public final class MarkPublisher {
     }
 
     private List<VisibleMark> own(List<VisibleMark> all) {
-        String id = engine.cluster().state().view().self().id();
+        String id = cluster.state().view().self().id();
         return all.stream()
                 .filter(finding -> finding.node().equals(id) && finding.kind() != VisibleMark.Kind.STARTING)
                 .toList();
@@ -220,10 +229,10 @@ public final class MarkPublisher {
         }
         node.marks().failing().forEach((name, how) -> {
             if (name.equals(NodeMarks.ALL_TASKS)) {
-                if (engine.tasks().all().stream().anyMatch(task -> isExcluded(task, node, view))) {
+                if (tasks.get().all().stream().anyMatch(task -> isExcluded(task, node, view))) {
                     found.add(finding(node, VisibleMark.Kind.FAILING, null, Verdict.describeAllTasks(how)));
                 }
-            } else if (engine.tasks()
+            } else if (tasks.get()
                     .find(name)
                     .filter(task -> task.placement().role() == Role.MASTER || isExcluded(task, node, view))
                     .isPresent()) {

@@ -34,6 +34,7 @@ import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskExecutor;
@@ -103,7 +104,9 @@ class DispatcherTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
         LinkTransport transport = mock(LinkTransport.class, withSettings().stubOnly());
         when(transport.send(any(), any(), any())).thenAnswer(call -> {
             sentIds.add(call.<Attempt>getArgument(1).taskId());

@@ -112,7 +112,9 @@ class OwnThreadsTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
         executor.masterAdmission().open(1);
     }
 

@@ -150,6 +150,7 @@ class TaskExecutorTest {
     /** Has no time limit in practice, so that a lost wake-up fails a test. */
     private final IdleSleep idleSleep = new IdleSleep(System::nanoTime, Duration.ofHours(1));
 
+    private volatile TaskExecutor.RunListener runListener = TaskExecutor.RunListener.NONE;
     private final TaskExecutor executor;
 
     TaskExecutorTest() {
@@ -172,7 +173,9 @@ class TaskExecutorTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                idleSleep);
+                idleSleep,
+                MasterAdmission.MasterBeans.NONE,
+                (attempt, outcome, tookNanos, isEvidence) -> runListener.finished(attempt, outcome, tookNanos, isEvidence));
     }
 
     @AfterEach
@@ -220,7 +223,11 @@ class TaskExecutorTest {
     @Test
     void aFailureAfterANewStepIsNoEvidenceAgainstTheNode() throws Exception {
         List<Outcome> reported = new CopyOnWriteArrayList<>();
-        executor.reportRunsTo((finished, outcome, tookNanos) -> reported.add(outcome));
+        runListener = (finished, outcome, tookNanos, isEvidence) -> {
+            if (isEvidence) {
+                reported.add(outcome);
+            }
+        };
         Journal runsStep = journalThatRunsSteps();
         Journal skipsStep = Mockito.mock(Journal.class);
 
@@ -1343,7 +1350,9 @@ class TaskExecutorTest {
                     CallerContext.NONE,
                     new ArgumentChanges(null, () -> 0),
                     () -> false,
-                    new IdleSleep());
+                    new IdleSleep(),
+                    MasterAdmission.MasterBeans.NONE,
+                    TaskExecutor.RunListener.NONE);
             List<CompletableFuture<Outcome>> outcomes = new ArrayList<>();
             for (int i = 0; i < 60; i++) {
                 Object[] number = {i};
@@ -1458,7 +1467,9 @@ class TaskExecutorTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep())) {
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE)) {
             Attempt own = new Attempt(Tasks.of(Desk.class, "context"), "t1", 1, 0, LONG.toNanos(), "n1");
             timed.submitLocal(own, BodyInvoker.running(() -> nanos.addAndGet(5_000_000)))
                     .join();

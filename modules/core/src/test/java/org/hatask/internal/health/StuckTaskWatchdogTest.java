@@ -19,6 +19,7 @@ import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
@@ -91,7 +92,9 @@ class StuckTaskWatchdogTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
     }
 
     @AfterEach

@@ -35,6 +35,7 @@ import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
 import org.hatask.internal.execute.BodyInvoker;
 import org.hatask.internal.execute.Drains;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.execute.Refusal;
 import org.hatask.internal.execute.TaskExecutor;
@@ -94,7 +95,9 @@ class MasterRoleTest {
             CallerContext.NONE,
             new ArgumentChanges(null, () -> 0),
             () -> false,
-            new IdleSleep());
+            new IdleSleep(),
+            MasterAdmission.MasterBeans.NONE,
+            TaskExecutor.RunListener.NONE);
     private final GenericApplicationContext context = new GenericApplicationContext();
     private final CompletableFuture<Void> mayFinish = new CompletableFuture<>();
     private volatile Callable<?> creation = () -> null;

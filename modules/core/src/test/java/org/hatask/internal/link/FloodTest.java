@@ -20,6 +20,7 @@ import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.tcp.TcpConnector;
+import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.support.Proof;
 import org.hatask.support.process.JavaProcess;
 import org.junit.jupiter.api.AfterEach;
@@ -75,7 +76,9 @@ class FloodTest {
                 new TestTasks().receiver,
                 () -> NodeReport.capture(0, List.of()),
                 TestNode.settings(Duration.ofSeconds(5), 32),
-                new TcpConnector(TestNode.LONG_TIMEOUTS, TestNode.TLS));
+                new TcpConnector(TestNode.LONG_TIMEOUTS, TestNode.TLS),
+                ReportListener.NONE,
+                new IdleSleep());
         transports.add(transport);
         return transport;
     }

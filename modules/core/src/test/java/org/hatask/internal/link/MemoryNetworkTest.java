@@ -12,6 +12,7 @@ import org.hatask.internal.cluster.Node;
 import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.protocol.Signal;
+import org.hatask.internal.supervision.IdleSleep;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,7 +47,9 @@ class MemoryNetworkTest {
                 executed.receiver,
                 () -> NodeReport.capture(0, List.of()),
                 TestNode.withLongHeartbeatTimeout(TestNode.LONG, Duration.ofSeconds(1), 32, Duration.ofSeconds(10)),
-                joined);
+                joined,
+                ReportListener.NONE,
+                new IdleSleep());
         joined.serve(transport.acceptor());
         opened.add(transport);
         return transport;

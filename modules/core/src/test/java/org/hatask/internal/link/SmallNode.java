@@ -11,6 +11,7 @@ import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.TaskObserver;
@@ -76,7 +77,9 @@ final class SmallNode {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
         TcpConnector connector = new TcpConnector(settings, TestNode.TLS);
         LinkTransport transport = new LinkTransport(
                 "test",
@@ -86,7 +89,9 @@ final class SmallNode {
                 new TaskReceiver(() -> registry, Tasks.CODEC, executor),
                 () -> NodeReport.capture(executor.inFlight(), List.of()),
                 settings,
-                connector);
+                connector,
+                ReportListener.NONE,
+                new IdleSleep());
         int port = connector.listen(InetAddress.getLoopbackAddress(), 0, 0, transport.acceptor());
         self = TestNode.node(self, port);
         System.out.println(port + " " + self.incarnation() + " " + self.linkFingerprint());

@@ -28,6 +28,7 @@ import org.hatask.internal.execute.Outcome;
 import org.hatask.internal.link.protocol.ClusterKeys;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.tcp.TcpConnector;
+import org.hatask.internal.supervision.IdleSleep;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterEach;
@@ -68,7 +69,9 @@ class TcpLinkTest {
                 tasks.receiver,
                 () -> NodeReport.capture(0, List.of()),
                 settings,
-                new TcpConnector(settings, TestNode.TLS));
+                new TcpConnector(settings, TestNode.TLS),
+                ReportListener.NONE,
+                new IdleSleep());
         opened.add(transport);
         return transport;
     }

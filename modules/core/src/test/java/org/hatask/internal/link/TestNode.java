@@ -19,6 +19,7 @@ import org.hatask.internal.link.protocol.NodeReport;
 import org.hatask.internal.link.tcp.LinkTls;
 import org.hatask.internal.link.tcp.SelfSignedTls;
 import org.hatask.internal.link.tcp.TcpConnector;
+import org.hatask.internal.supervision.IdleSleep;
 
 /** A node with a real link port. */
 public final class TestNode implements AutoCloseable {
@@ -52,7 +53,9 @@ public final class TestNode implements AutoCloseable {
                 tasks.receiver,
                 () -> NodeReport.capture(tasks.executed.size(), List.of()),
                 settings,
-                connector);
+                connector,
+                ReportListener.NONE,
+                new IdleSleep());
         try {
             this.port = connector.listen(InetAddress.getLoopbackAddress(), 0, 0, transport.acceptor());
         } catch (IOException e) {

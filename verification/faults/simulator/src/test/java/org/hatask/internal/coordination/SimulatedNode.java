@@ -141,7 +141,7 @@ public final class SimulatedNode implements MastershipListener {
         this.commandHandler =
                 new StoreCommandHandler(store, state, strategy == ElectionStrategy.ASSIGNED, COMMAND_WAIT);
         this.links = links;
-        this.masterTasks = new MasterAdmission(election.mastership());
+        this.masterTasks = new MasterAdmission(election.mastership(), MasterAdmission.MasterBeans.NONE);
         CrashWitnesses witnesses =
                 new CrashWitnesses(store, state, incarnation -> links.hasAnyLink(this, incarnation), dead -> {
                     if (groups != null) {

@@ -1,0 +1,21 @@
+package org.hatask.internal.node;
+
+import org.hatask.internal.diagnosis.TaskCounter;
+import org.hatask.internal.execute.Attempt;
+import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.health.MasterTaskWatch;
+import org.hatask.internal.health.Verdict;
+
+/** Passes the outcomes of this node's attempts to the parts that evaluate them. {@link MarkPublisher} reads these parts. Thread-safe. */
+record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter counter) implements TaskExecutor.RunListener {
+
+    @Override
+    public void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean isEvidence) {
+        if (isEvidence) {
+            verdict.recordRun(attempt, outcome, tookNanos);
+            masterTasks.recordRun(attempt, outcome, tookNanos, System.nanoTime());
+        }
+        counter.recordRun(attempt, outcome, tookNanos, System.nanoTime());
+    }
+}
