@@ -242,7 +242,7 @@ public class HaAutoConfiguration {
 
     @Bean
     ContextPause haContextPause(Engine engine) {
-        return new ContextPause(engine);
+        return new ContextPause(engine.executor(), engine.components(), engine.cluster().state());
     }
 
     /** Joins the cluster when the application starts, and leaves the cluster when the application stops. */
@@ -293,7 +293,7 @@ public class HaAutoConfiguration {
 
     @Bean
     WorkerKeepAlive haWorkerKeepAlive(ApplicationContext context, Engine engine) {
-        return new WorkerKeepAlive(context, engine);
+        return new WorkerKeepAlive(context, engine.cluster().state(), engine::tasks, engine.memoryPort() != null);
     }
 
     /** Implements {@link org.hatask.HaTasks}. */

@@ -164,7 +164,7 @@ public class HaEndpointAutoConfiguration {
 
     @Bean
     HaHealth haHealth(Engine engine, HaReporter reporter) {
-        return new HaHealth(engine, reporter);
+        return new HaHealth(engine.cluster(), engine.components(), reporter);
     }
 
     @Bean

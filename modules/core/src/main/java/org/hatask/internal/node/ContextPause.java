@@ -1,6 +1,9 @@
 package org.hatask.internal.node;
 
+import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.NodeState;
+import org.hatask.internal.execute.TaskExecutor;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.springframework.context.SmartLifecycle;
 
 /**
@@ -9,12 +12,13 @@ import org.springframework.context.SmartLifecycle;
  *
  * <p>In a shutdown, {@link NodeLifecycle} must stop first. This bean then no longer counts as running, so Spring does not stop it.
  */
-public record ContextPause(Engine engine) implements SmartLifecycle {
+public record ContextPause(TaskExecutor executor, MasterComponents components, ClusterState cluster)
+        implements SmartLifecycle {
 
     @Override
     public void start() {
-        engine.components().resume();
-        engine.executor().setPaused(false);
+        components.resume();
+        executor.setPaused(false);
     }
 
     @Override
@@ -24,13 +28,12 @@ public record ContextPause(Engine engine) implements SmartLifecycle {
 
     @Override
     public void stop(Runnable callback) {
-        engine.executor().setPaused(true);
-        engine.components().pause().thenRun(callback);
+        executor.setPaused(true);
+        components.pause().thenRun(callback);
     }
 
     @Override
     public boolean isRunning() {
-        return !engine.executor().isPaused()
-                && engine.cluster().state().view().self().state() != NodeState.DRAINING;
+        return !executor.isPaused() && cluster.view().self().state() != NodeState.DRAINING;
     }
 }

@@ -1,8 +1,11 @@
 package org.hatask.internal.node;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.function.Supplier;
 import org.hatask.MasterOnly;
+import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.Node;
+import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.supervision.EngineLifecycle;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
@@ -31,14 +34,19 @@ public final class WorkerKeepAlive
     private static final String PROPERTY = "spring.main.keep-alive";
 
     private final ApplicationContext context;
-    private final Engine engine;
+    private final ClusterState cluster;
+    private final Supplier<TaskRegistry> tasks;
+    private final boolean hasLinksInMemory;
 
     /** Null while this lifecycle is stopped. */
     private volatile @Nullable CountDownLatch released;
 
-    public WorkerKeepAlive(ApplicationContext context, Engine engine) {
+    public WorkerKeepAlive(
+            ApplicationContext context, ClusterState cluster, Supplier<TaskRegistry> tasks, boolean hasLinksInMemory) {
         this.context = context;
-        this.engine = engine;
+        this.cluster = cluster;
+        this.tasks = tasks;
+        this.hasLinksInMemory = hasLinksInMemory;
     }
 
     @Override
@@ -49,8 +57,8 @@ public final class WorkerKeepAlive
         // The servlet context also exists in an external container and in a mock test.
         boolean hasServer = context.getBeanProvider(EmbeddedServer.class).getIfAvailable() != null
                 || context.containsBean("servletContext");
-        Node self = engine.cluster().state().view().self();
-        if (engine.memoryPort() != null || !self.acceptsTasks() || configured != null || hasServer) {
+        Node self = cluster.view().self();
+        if (hasLinksInMemory || !self.acceptsTasks() || configured != null || hasServer) {
             return;
         }
         if (hasBean(ApplicationRunner.class) || hasBean(CommandLineRunner.class) || !waitsForWork()) {
@@ -75,7 +83,7 @@ public final class WorkerKeepAlive
 
     /** Returns whether the application has work that arrives without a link. */
     private boolean waitsForWork() {
-        return engine.tasks().all().stream()
+        return tasks.get().all().stream()
                         .anyMatch(task -> task.isDurable() || task.schedule().isDeclared())
                 || context.getBeanNamesForAnnotation(MasterOnly.class).length > 0;
     }

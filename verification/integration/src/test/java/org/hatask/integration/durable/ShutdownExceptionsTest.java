@@ -32,7 +32,6 @@ import org.hatask.internal.durable.model.TaskAttempt.End;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.ContextPause;
-import org.hatask.internal.node.Engine;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -224,7 +223,7 @@ class ShutdownExceptionsTest {
     void aPausedContextIsNoShutdown() throws Exception {
         start("any", "plain");
 
-        new ContextPause(node.bean(Engine.class)).stop();
+        node.bean(ContextPause.class).stop();
         proceed.complete(null);
 
         assertEnd(End.FAILED, "plain");

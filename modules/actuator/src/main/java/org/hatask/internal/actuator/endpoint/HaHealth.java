@@ -7,8 +7,9 @@ import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.Coordination;
 import org.hatask.internal.cluster.Master;
+import org.hatask.internal.masteronly.MasterComponents;
 import org.hatask.internal.masteronly.StandbyStatus;
-import org.hatask.internal.node.Engine;
+import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.supervision.Supervisor;
 
 /**
@@ -20,7 +21,7 @@ import org.hatask.internal.supervision.Supervisor;
  * <p>Health is often public, so its details consist of node ids, numbers, enum constants and fixed sentences. Do not add
  * free text, which may quote a key or an error of the application.
  */
-public record HaHealth(Engine engine, HaReporter reporter) {
+public record HaHealth(ClusterParts parts, MasterComponents components, HaReporter reporter) {
 
     /**
      * The result of a health check.
@@ -31,19 +32,19 @@ public record HaHealth(Engine engine, HaReporter reporter) {
 
     /** Returns the current health. Thread-safe. */
     public HealthResult report() {
-        ClusterState cluster = engine.cluster().state();
+        ClusterState cluster = parts.state();
         ClusterView view = cluster.view();
-        Coordination.CoordinationStatus status = engine.cluster().coordination().status();
+        Coordination.CoordinationStatus status = parts.coordination().status();
         Master master = view.master();
         Map<String, Object> details = new LinkedHashMap<>();
         details.put("node", view.self().id());
-        details.put("role", engine.cluster().election().mastership().isHeld() ? "MASTER" : "WORKER");
+        details.put("role", parts.election().mastership().isHeld() ? "MASTER" : "WORKER");
         details.put("master", master == null ? "none" : master.nodeId());
         details.put("epoch", view.lastEpoch());
         details.put("members", view.members().size());
         details.put("coordination", status.state());
         details.put("status", HaOverview.StatusOverview.of(reporter.evaluate().toReport()));
-        StandbyStatus standbyStatus = engine.components().standbyStatus();
+        StandbyStatus standbyStatus = components.standbyStatus();
         if (standbyStatus != null) {
             details.put("standby", standbyStatus.state());
         }
