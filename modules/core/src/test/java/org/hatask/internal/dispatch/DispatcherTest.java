@@ -36,6 +36,7 @@ import org.hatask.internal.cluster.OperatorCommands;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.RecordingObserver;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
@@ -102,7 +103,9 @@ class DispatcherTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
         LinkTransport transport = mock(LinkTransport.class, withSettings().stubOnly());
         when(transport.send(any(), any(), any())).thenAnswer(call -> {
             sentIds.add(call.<Attempt>getArgument(1).taskId());

@@ -21,6 +21,7 @@ import org.hatask.internal.cluster.WorkReport;
 import org.hatask.internal.context.CallerContext;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.execute.ArgumentChanges;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.TaskInvoker;
 import org.hatask.internal.execute.Tasks;
@@ -91,7 +92,9 @@ class StuckTaskWatchdogTest {
                 CallerContext.NONE,
                 new ArgumentChanges(null, () -> 0),
                 () -> false,
-                new IdleSleep());
+                new IdleSleep(),
+                MasterAdmission.MasterBeans.NONE,
+                TaskExecutor.RunListener.NONE);
     }
 
     @AfterEach

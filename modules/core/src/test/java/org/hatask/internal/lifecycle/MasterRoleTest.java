@@ -38,6 +38,7 @@ import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.execute.ArgumentChanges;
 import org.hatask.internal.execute.BodyInvoker;
 import org.hatask.internal.execute.Drains;
+import org.hatask.internal.execute.MasterAdmission;
 import org.hatask.internal.execute.TaskExecutor;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.execute.pool.ExecutorSettings;
@@ -94,7 +95,9 @@ class MasterRoleTest {
             CallerContext.NONE,
             new ArgumentChanges(null, () -> 0),
             () -> false,
-            new IdleSleep());
+            new IdleSleep(),
+            MasterAdmission.MasterBeans.NONE,
+            TaskExecutor.RunListener.NONE);
     private final GenericApplicationContext context = new GenericApplicationContext();
     private final CompletableFuture<Void> mayFinish = new CompletableFuture<>();
     private volatile Callable<?> creation = () -> null;
