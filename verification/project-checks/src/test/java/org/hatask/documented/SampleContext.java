@@ -1,6 +1,8 @@
 package org.hatask.documented;
 
 import java.io.IOException;
+import java.time.Clock;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +60,26 @@ public abstract class SampleContext {
 
     public interface Billing {
         void bill(long customer, LocalDate day);
+    }
+
+    public interface Cloud {
+        void backUp(long machine);
+
+        boolean hasBackup(long machine);
+
+        void reboot(long machine);
+
+        void delete(long machine);
+    }
+
+    public interface Machines {
+        void backUp(long machine);
+
+        void backUpLater(long machine);
+
+        void delete(long machine);
+
+        void deleteAt(long machine, Instant time);
     }
 
     public interface Invoices {
@@ -120,6 +142,11 @@ public abstract class SampleContext {
     protected String id;
     protected TransactionTemplate transactions;
     protected Alerts alerts;
+    protected Clock clock;
+    protected Cloud cloud;
+    protected Machines machines;
+    protected long machine;
+    protected Instant time;
     protected Desk desk;
     protected Desk self;
     protected JdbcTemplate jdbc;
