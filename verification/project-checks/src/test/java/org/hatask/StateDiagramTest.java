@@ -18,6 +18,27 @@ class StateDiagramTest {
 
     @Test
     void everyStateOfADurableTaskIsDrawnAndNothingElseIs() throws IOException {
+        assertThat(statesIn(diagram()))
+                .as("states drawn in " + PAGE)
+                .containsExactlyInAnyOrderElementsOf(
+                        Stream.of(TaskState.values()).map(TaskState::name).toList());
+    }
+
+    @Test
+    void onlySucceededAndCancelledAreDeadEnds() throws IOException {
+        String diagram = diagram();
+        List<String> sources = TRANSITION
+                .matcher(diagram)
+                .results()
+                .map(transition -> transition.group(1))
+                .toList();
+
+        assertThat(statesIn(diagram))
+                .filteredOn(state -> !sources.contains(state))
+                .containsExactlyInAnyOrder("SUCCEEDED", "CANCELLED");
+    }
+
+    private static String diagram() throws IOException {
         List<String> diagrams = Documentation.samplesOf(Documentation.ROOT.resolve(PAGE)).stream()
                 .filter(sample -> sample.language().equals("mermaid"))
                 .map(Sample::text)
@@ -25,10 +46,7 @@ class StateDiagramTest {
                 .toList();
 
         assertThat(diagrams).as("state diagrams in " + PAGE).hasSize(1);
-        assertThat(statesIn(diagrams.get(0)))
-                .as("states drawn in " + PAGE)
-                .containsExactlyInAnyOrderElementsOf(
-                        Stream.of(TaskState.values()).map(TaskState::name).toList());
+        return diagrams.get(0);
     }
 
     private static List<String> statesIn(String diagram) {
