@@ -53,11 +53,19 @@ public final class TestCertificates {
         return issue(name, authority, subjects, "-startdate", "-10d", "-validity", "5");
     }
 
-    private TestCertificates issue(String name, String authority, String subjects, String... validity)
+    /**
+     * @param usage the extended key usage, such as {@code serverAuth}
+     */
+    public TestCertificates issueOnlyFor(String usage, String name, String authority, String subjects)
+            throws Exception {
+        return issue(name, authority, subjects, "-validity", "365", "-ext", "eku=" + usage);
+    }
+
+    private TestCertificates issue(String name, String authority, String subjects, String... more)
             throws Exception {
         List<String> options = new ArrayList<>(
                 List.of("-alias", name, "-dname", "CN=" + name, "-ext", "san=" + subjects, "-signer", authority));
-        options.addAll(List.of(validity));
+        options.addAll(List.of(more));
         keytool(options.toArray(String[]::new));
         return this;
     }

@@ -110,20 +110,13 @@ record DialError(String reason, DialCause cause, DialFailure failure, boolean ex
         if (find(error, CertPathBuilderException.class) != null) {
             return "the peer's TLS certificate is not trusted; add its issuer to the trust store of ha.link.ssl.bundle";
         }
-        CertificateException certificate = find(error, CertificateException.class);
-        // The JDK's check of the host name throws this class, and its checks of the chain throw subclasses.
-        if (certificate != null && certificate.getClass() == CertificateException.class) {
-            return "the peer's TLS certificate is not valid for "
-                    + target.linkAddress().getHost()
-                    + "; issue a certificate with that subject alternative name, or set ha.node.host on " + target.id()
-                    + " to a name in the certificate";
-        }
-        if (certificate != null) {
-            return "TLS failed: " + certificate.getClass().getSimpleName();
+        if (find(error, CertificateException.class) != null) {
+            return "the peer's TLS certificate was rejected; it must allow server authentication and have a trusted"
+                    + " issuer. Look for a warning about ha.link.ssl.bundle in the log of " + target.id();
         }
         return "TLS failed (" + tlsError.getMessage()
-                + "); both sides must allow TLS 1.3, and with ha.link.ssl.bundle, each must trust the certificate of"
-                + " the other";
+                + "); both sides must allow TLS 1.3. With ha.link.ssl.bundle, this node's certificate must be valid now,"
+                + " allow client authentication, and have an issuer that the peer trusts";
     }
 
     private static <T extends Throwable> @Nullable T find(Throwable error, Class<T> type) {

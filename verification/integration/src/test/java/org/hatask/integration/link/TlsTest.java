@@ -71,7 +71,7 @@ class TlsTest {
                 .authority("other-ca")
                 .issue("node", "ca", HERE)
                 .issue("renewed", "other-ca", HERE)
-                .issue("elsewhere", "ca", "dns:elsewhere.example")
+                .issueOnlyFor("clientAuth", "client", "ca", HERE)
                 .issueExpired("expired", "ca", HERE);
     }
 
@@ -142,8 +142,7 @@ class TlsTest {
                 "expired", "the peer's TLS certificate has expired (NotAfter: ",
                 "renewed",
                         "the peer's TLS certificate is not trusted; add its issuer to the trust store of ha.link.ssl",
-                "elsewhere",
-                        "the peer's TLS certificate is not valid for 127.0.0.1; issue a certificate with that subject alternative name");
+                "client", "the peer's TLS certificate was rejected; it must allow server authentication");
         for (String bad : reasons.keySet()) {
             nodes.start(bad, linkBundle(bad, "ca"));
         }

@@ -1,6 +1,10 @@
 package org.hatask.internal.link.tcp;
 
 import java.net.URI;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertPathValidatorException.BasicReason;
+import java.security.cert.PKIXReason;
 import java.util.Arrays;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
@@ -14,6 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.boot.ssl.SslOptions;
+import org.springframework.core.NestedExceptionUtils;
 
 /**
  * Provides mutual TLS with the certificates of {@code ha.link.ssl.bundle}. The thread that reloads the bundle replaces
@@ -30,14 +35,17 @@ public final class BundleTls extends LinkTls {
         }
     }
 
+    private final String name;
     private volatile LoadedBundle current;
 
     public BundleTls(String name, SslBundles bundles) {
+        this.name = name;
         current = load(name, bundles.getBundle(name));
         bundles.addBundleUpdateHandler(name, reloaded -> {
             try {
                 current = load(name, reloaded);
                 log.info("New links use the reloaded SSL bundle '{}'", name);
+                warmUp();
             } catch (RuntimeException e) {
                 log.error(
                         "SSL bundle '{}' was reloaded but cannot be used. Links keep using the previous version. "
@@ -59,6 +67,12 @@ public final class BundleTls extends LinkTls {
                     + " which links need. Add TLSv1.3 to its options.enabled-protocols, and a cipher such as"
                     + " TLS_AES_256_GCM_SHA384 to its options.ciphers, or remove these options.");
         }
+        if (bundle.getStores().getKeyStore() != null && bundle.getStores().getTrustStore() == null) {
+            log.warn(
+                    "SSL bundle '{}' (ha.link.ssl.bundle) has no trust store, so links accept a certificate for any host"
+                            + " from every authority that the JVM trusts. Add a trust store with only your own authority",
+                    name);
+        }
         return new LoadedBundle(
                 bundle.getManagers().getKeyManagers(), bundle.getManagers().getTrustManagers(), bundle.getOptions());
     }
@@ -77,20 +91,51 @@ public final class BundleTls extends LinkTls {
         return null;
     }
 
-    /** Returns an engine that requires a trusted certificate for the host of the target. */
+    /** Only warns, because a certificate may be renewed later, and durable tasks and schedules need no links. */
+    @Override
+    void warmUp() {
+        try {
+            handshakeWithSelf(newClientEngine(null, -1));
+        } catch (SSLException | RuntimeException e) {
+            // Only the peers have to trust the issuer of this node.
+            if (!isIssuerUnknown(e)) {
+                log.warn(
+                        "A trial handshake with SSL bundle '{}' (ha.link.ssl.bundle) failed: {}. Links to or from this"
+                                + " node may fail. Give the bundle a private key with a certificate that is valid now,"
+                                + " and that allows both serverAuth and clientAuth",
+                        name,
+                        NestedExceptionUtils.getMostSpecificCause(e).toString());
+            }
+        }
+    }
+
+    /** The validator reports an issuer that has the name of a trusted authority but another key. */
+    private static boolean isIssuerUnknown(@Nullable Throwable error) {
+        if (error instanceof CertPathValidatorException invalid) {
+            return invalid.getReason() == PKIXReason.NO_TRUST_ANCHOR
+                    || invalid.getReason() == BasicReason.INVALID_SIGNATURE;
+        }
+        return error instanceof CertPathBuilderException || (error != null && isIssuerUnknown(error.getCause()));
+    }
+
+    /**
+     * Returns an engine that requires a trusted certificate for any host. The proof of the cluster key identifies the
+     * target; see ADR 68.
+     */
     @Override
     SSLEngine newClientEngine(Node target) throws SSLException {
         if (target.linkFingerprint() != null) {
             throw onlyOneNodeHasBundle();
         }
-        LoadedBundle bundle = current;
         URI address = target.linkAddress();
-        SSLEngine engine =
-                newContext(bundle.keys(), bundle.trust()).createSSLEngine(address.getHost(), address.getPort());
+        return newClientEngine(address.getHost(), address.getPort());
+    }
+
+    private SSLEngine newClientEngine(@Nullable String host, int port) {
+        LoadedBundle bundle = current;
+        SSLEngine engine = newContext(bundle.keys(), bundle.trust()).createSSLEngine(host, port);
         engine.setUseClientMode(true);
-        SSLParameters parameters = bundle.parameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        engine.setSSLParameters(parameters);
+        engine.setSSLParameters(bundle.parameters());
         return engine;
     }
 

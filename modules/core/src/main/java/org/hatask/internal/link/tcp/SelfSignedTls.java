@@ -1,12 +1,10 @@
 package org.hatask.internal.link.tcp;
 
-import java.nio.ByteBuffer;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
@@ -21,9 +19,6 @@ import org.springframework.util.function.SingletonSupplier;
  */
 public final class SelfSignedTls extends LinkTls {
 
-    /** More than a handshake needs, even if an engine produces one record at a time. */
-    private static final int MAX_HANDSHAKE_STEPS = 100;
-
     /** Generated on demand, because a node without a cluster key never needs a certificate. */
     private final Supplier<SelfSignedCertificate> certificate = SingletonSupplier.of(SelfSignedCertificate::generate);
 
@@ -36,16 +31,7 @@ public final class SelfSignedTls extends LinkTls {
     @Override
     void warmUp() {
         try {
-            SSLEngine client = newClientEngine(fingerprint());
-            SSLEngine server = newServerEngine();
-            int size = 2 * server.getSession().getPacketBufferSize();
-            ByteBuffer toServer = ByteBuffer.allocate(size);
-            ByteBuffer toClient = ByteBuffer.allocate(size);
-            client.beginHandshake();
-            for (int i = 0; i < MAX_HANDSHAKE_STEPS; i++) {
-                advance(client, toClient, toServer);
-                advance(server, toServer, toClient);
-            }
+            handshakeWithSelf(newClientEngine(fingerprint()));
         } catch (SSLException | RuntimeException e) {
             throw new ConfigurationException(
                     "Links need TLS 1.3 with a P-256 (secp256r1) certificate, but this Java runtime refuses that: "
@@ -55,18 +41,6 @@ public final class SelfSignedTls extends LinkTls {
                             + " with jlink, add the module jdk.crypto.ec. If this node needs no direct calls to or from"
                             + " other nodes, set ha.link.enabled=false.",
                     e);
-        }
-    }
-
-    private static void advance(SSLEngine engine, ByteBuffer input, ByteBuffer output) throws SSLException {
-        HandshakeStatus status = engine.getHandshakeStatus();
-        if (status == HandshakeStatus.NEED_TASK) {
-            engine.getDelegatedTask().run();
-        } else if (status == HandshakeStatus.NEED_WRAP) {
-            engine.wrap(ByteBuffer.allocate(0), output);
-        } else if (input.position() > 0) {
-            engine.unwrap(input.flip(), ByteBuffer.allocate(input.capacity()));
-            input.compact();
         }
     }
 
