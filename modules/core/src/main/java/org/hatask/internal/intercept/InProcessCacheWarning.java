@@ -6,14 +6,22 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.hatask.Role;
 import org.hatask.internal.definition.TaskRegistry;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.interceptor.AbstractCacheResolver;
+import org.springframework.cache.interceptor.CacheEvictOperation;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextRefreshedEvent;
@@ -22,7 +30,8 @@ import org.springframework.util.ReflectionUtils;
 
 /**
  * Warns at the startup of an application with tasks about caches that each node keeps for itself: those of a {@link
- * CacheManager}, and Hibernate's second-level cache. Does not examine whether a task uses such a cache.
+ * CacheManager}, and Hibernate's second-level cache. Does not examine whether a task uses such a cache. A
+ * manager causes no warning if tasks with the role {@code ALL} declare an eviction for each of its caches.
  */
 public record InProcessCacheWarning(
         ConfigurableListableBeanFactory beans, Supplier<TaskRegistry> tasks, boolean standalone)
@@ -67,15 +76,56 @@ public record InProcessCacheWarning(
     private void checkManagers() {
         List<String> names = existingBeans(CacheManager.class).stream()
                 .filter(name -> isInProcess(beans.getBean(name, CacheManager.class)))
+                .filter(name -> !isEvictedOnAllNodes(name))
                 .toList();
         if (!names.isEmpty()) {
             log.warn(
                     "The application has tasks and the in-process cache manager {}. An eviction in a task reaches"
                             + " only the executing node, so other nodes may return stale values. Use a distributed cache"
-                            + " such as Redis or Hazelcast, or evict in a task with role = ALL."
+                            + " such as Redis or Hazelcast, or put @CacheEvict for each cache on a task with role = ALL."
                             + " A cache of values that never change is safe",
                     String.join(", ", names));
         }
+    }
+
+    /** Includes the caches that annotations name, because the manager may create them on demand. */
+    private boolean isEvictedOnAllNodes(String manager) {
+        Stream<Method> tasksOnAllNodes = tasks.get().all().stream()
+                .filter(task -> task.placement().role() == Role.ALL)
+                .map(task -> task.signature().method());
+        List<String> evicted = declaredCaches(manager, tasksOnAllNodes, CacheEvictOperation.class);
+        return !evicted.isEmpty()
+                && evicted.containsAll(
+                        beans.getBean(manager, CacheManager.class).getCacheNames())
+                && evicted.containsAll(declaredCaches(manager, proxiedMethods(), CacheOperation.class));
+    }
+
+    private Stream<Method> proxiedMethods() {
+        return Stream.of(beans.getSingletonNames())
+                .<Object>flatMap(name -> Stream.ofNullable(beans.getSingleton(name)))
+                .filter(AopUtils::isAopProxy)
+                // A repository has its annotations on an interface that only the proxy implements.
+                .flatMap(proxy -> Stream.of(proxy.getClass(), AopProxyUtils.ultimateTargetClass(proxy)))
+                .flatMap(type -> Stream.of(ReflectionUtils.getAllDeclaredMethods(type)));
+    }
+
+    /** Returns the caches of a manager for which the methods declare an operation of the given kind. */
+    private List<String> declaredCaches(String manager, Stream<Method> methods, Class<? extends CacheOperation> kind) {
+        CacheInterceptor caching = beans.getBeanProvider(CacheInterceptor.class).getIfUnique();
+        CacheOperationSource source = caching == null ? null : caching.getCacheOperationSource();
+        if (caching == null || source == null) {
+            return List.of();
+        }
+        boolean isDefault = caching.getCacheResolver() instanceof AbstractCacheResolver resolver
+                && resolver.getCacheManager().equals(beans.getBean(manager));
+        return methods.flatMap(method -> Stream.ofNullable(source.getCacheOperations(method, method.getDeclaringClass())))
+                .flatMap(Collection::stream)
+                .filter(kind::isInstance)
+                .filter(use -> use.getCacheManager().isEmpty()
+                        ? isDefault
+                        : use.getCacheManager().equals(manager))
+                .flatMap(use -> use.getCacheNames().stream())
+                .toList();
     }
 
     /** Leaves out lazy beans, because a warning must not create them. */
