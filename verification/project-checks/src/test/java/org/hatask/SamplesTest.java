@@ -255,12 +255,14 @@ class SamplesTest {
         assertThat(mistakes).isEmpty();
     }
 
-    private String checkCommand(String command) throws IOException {
+    private String checkCommand(String line) throws IOException {
+        // A line may assign the output of its command to a variable.
+        String command = line.replaceFirst("^[A-Z_]+=\\$\\((.*)\\)$", "$1");
         // Skip the environment variables before the command.
         String[] words =
                 command.replaceFirst("^([A-Z_]+=(\\$\\([^)]*\\)|\\S)+ +)+", "").split("\\s+");
         return switch (words[0]) {
-            case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore", "mvn" -> null;
+            case "kubectl", "docker", "systemctl", "pg_dump", "pg_restore", "mvn", "mktemp", "rm" -> null;
             case ".ci/test" -> checkTestCommand(words);
             case "curl" -> checkCurlCommand(command);
             case "java" ->
