@@ -50,6 +50,12 @@
       <groupId>org.jspecify</groupId>
       <artifactId>jspecify</artifactId>
     </dependency>
+    <!-- Optional, because only two modules use the browser. -->
+    <dependency>
+      <groupId>org.seleniumhq.selenium</groupId>
+      <artifactId>selenium-chrome-driver</artifactId>
+      <optional>true</optional>
+    </dependency>
     <!-- Checks the console's accessibility in a real browser. -->
     <dependency>
       <groupId>com.deque.html.axe-core</groupId>

@@ -514,7 +514,7 @@ class ConsoleTest {
     @AfterEach
     void thePageHasThrownNoException() {
         assertThat(browser.errors())
-                .noneMatch(error -> error.contains("exceptionId") || error.contains("Content Security"));
+                .noneMatch(error -> error.contains("Uncaught") || error.contains("Content Security"));
     }
 
     private static void awaitLevel(String level) {
@@ -798,7 +798,7 @@ class ConsoleTest {
             browser.click(button("Cancel all matching tasks"));
             browser.awaitText("#confirm-title", "Cancel 2,100 tasks?");
             String later = durable.prepare("mail.send", "customer", 5).submit().id();
-            browser.evaluate("""
+            browser.execute("""
                 window.steps = [];
                 new MutationObserver(() => steps.push(document.querySelector('progress').value))
                   .observe(document.querySelector('progress'), { attributeFilter: ['value'] })\
@@ -1737,7 +1737,7 @@ class ConsoleTest {
     void aMissingFieldCountsAsNullAndAnUnusableReportIsShownAsAnError() {
         open("n1", "tasks");
         // The page reports the expected error with reportError, which would fail this test.
-        browser.evaluate("""
+        browser.execute("""
             const parse = Response.prototype.json;
             window.reportError = () => {};
             window.omitted = ['inFlight', 'gapMillis', 'p50Millis'];
@@ -1841,7 +1841,7 @@ class ConsoleTest {
             nodes.awaitAgreement();
             browser.open(page("guarded"));
             assertThat(browser.evaluate("location.pathname").asText()).isEqualTo("/login");
-            browser.evaluate("document.querySelector('[name=username]').value = 'olga';"
+            browser.execute("document.querySelector('[name=username]').value = 'olga';"
                     + "document.querySelector('[name=password]').value = 'secret'");
             browser.submit("form");
             show("nodes");

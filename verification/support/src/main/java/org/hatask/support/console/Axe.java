@@ -19,7 +19,7 @@ public final class Axe {
     /** Fails if axe-core reports a serious or critical violation, and prints the other violations. */
     public static void assertAccessible(Browser browser, String pageName) {
         if (!browser.evaluate("'axe' in window").asBoolean()) {
-            browser.evaluate(SCRIPT + "; true");
+            browser.execute(SCRIPT);
         }
         JsonNode found = browser.evaluate("axe.run(document, {resultTypes: ['violations']})"
                 + ".then(result => result.violations.map(rule => ({id: rule.id,"

@@ -5,104 +5,123 @@ import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
+import java.net.URI;
+import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Level;
 import org.awaitility.core.ConditionTimeoutException;
+import org.hatask.support.process.FreePorts;
+import org.hatask.support.process.JavaProcess;
 import org.hatask.support.process.Programs;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.WebDriverException;
+import org.openqa.selenium.chrome.AddHasCdp;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.chromium.HasCdp;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogType;
+import org.openqa.selenium.logging.LoggingPreferences;
+import org.openqa.selenium.remote.HttpCommandExecutor;
+import org.openqa.selenium.remote.RemoteExecuteMethod;
+import org.openqa.selenium.remote.RemoteWebDriver;
+import org.openqa.selenium.remote.http.HttpClient;
 import org.springframework.util.FileSystemUtils;
 
 /**
- * A headless Chromium with one page, controlled through the DevTools protocol over a pair of pipes. Chromium exits when the
- * pipes close, so the browser never outlives this JVM.
+ * A headless Chromium with one page, controlled with Selenium. A module that uses this class declares {@code
+ * selenium-chrome-driver}.
+ *
+ * <p>The browser never outlives this JVM, even if the JVM is killed. For that reason, {@link JavaProcess} starts {@code
+ * chromedriver} instead of Selenium, and Chromium is connected to the driver by pipes. Chromium exits when the pipes close.
  */
 public final class Browser implements AutoCloseable {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final ObjectMapper JSON = new ObjectMapper();
+    private static final Map<String, Keys> KEYS = Map.of("Tab", Keys.TAB, "Enter", Keys.RETURN, "Escape", Keys.ESCAPE);
 
-    /** Chromium reads from descriptor 3 and writes to 4; a child of this process has only the first three. */
-    private static final String PIPES = "exec \"$@\" 3<&0 4>&1 </dev/null >/dev/null";
+    private final JavaProcess chromedriver;
+    private final Path directory;
+    private final RemoteWebDriver driver;
 
-    private final Process process;
-    private final Path profile;
-    private final OutputStream requests;
-    private final AtomicInteger lastId = new AtomicInteger();
-    private final AtomicInteger loads = new AtomicInteger();
-    private final Map<Integer, CompletableFuture<JsonNode>> answers = new ConcurrentHashMap<>();
-    private final List<String> errors = new CopyOnWriteArrayList<>();
-    private final String session;
+    /** Sends the commands that WebDriver lacks. They pass through the driver, so they need no library for a Chromium version. */
+    private final HasCdp devTools;
 
-    private Browser(Process process, Path profile) {
-        this.process = process;
-        this.profile = profile;
-        this.requests = process.getOutputStream();
-        Thread reader = new Thread(this::read, "browser");
-        reader.setDaemon(true);
-        reader.start();
-        String target = send("Target.createTarget", Map.of("url", "about:blank"), "")
-                .path("targetId")
-                .asText();
-        this.session = send("Target.attachToTarget", Map.of("targetId", target, "flatten", true), "")
-                .path("sessionId")
-                .asText();
-        List.of("Page.enable", "Runtime.enable", "Log.enable").forEach(method -> command(method, Map.of()));
+    private final List<String> errors = new ArrayList<>();
+
+    private Browser(JavaProcess chromedriver, Path directory, URL address, ChromeOptions options) {
+        this.chromedriver = chromedriver;
+        this.directory = directory;
+        AddHasCdp cdp = new AddHasCdp();
+        HttpClient http = HttpClient.Factory.createDefault().createClient(address);
+        this.driver = new RemoteWebDriver(new HttpCommandExecutor(http, cdp.getAdditionalCommands(), address), options);
+        this.devTools = cdp.getImplementation(options, new RemoteExecuteMethod(driver));
     }
 
-    /** Starts Chromium. A missing browser skips the test, and fails it in CI. */
+    /** Starts Chromium. A missing browser or driver skips the test, and fails it in CI. */
     public static Browser start() throws IOException {
         String chromium = Programs.assumeInstalled("chromium", "chromium-browser", "google-chrome");
-        Path profile = Files.createTempDirectory("chromium");
-        Process process = new ProcessBuilder(
-                        "sh",
-                        "-c",
-                        PIPES,
-                        "sh",
-                        chromium,
+        String program = Programs.assumeInstalled("chromedriver");
+        int port = FreePorts.one();
+        URI address = URI.create("http://127.0.0.1:" + port);
+        Path directory = Files.createTempDirectory("chromium");
+        JavaProcess chromedriver = JavaProcess.program(List.of(program, "--port=" + port))
+                .logFile(directory.resolve("chromedriver.log"))
+                .start();
+        try {
+            await().atMost(TIMEOUT)
+                    .ignoreExceptions()
+                    .untilAsserted(() -> address.resolve("/status").toURL().openStream().close());
+            return new Browser(chromedriver, directory, address.toURL(), options(chromium, directory.resolve("profile")));
+        } catch (IOException | RuntimeException e) {
+            System.out.println(chromedriver.logTail());
+            stop(chromedriver, directory);
+            throw e;
+        }
+    }
+
+    private static ChromeOptions options(String chromium, Path profile) {
+        ChromeOptions options = new ChromeOptions()
+                .setBinary(chromium)
+                .addArguments(
                         "--headless=new",
                         "--remote-debugging-pipe",
                         "--user-data-dir=" + profile,
-                        "--no-first-run",
                         "--disable-gpu",
                         "--hide-scrollbars",
-                        "--disable-dev-shm-usage",
-                        "--disable-background-networking",
-                        // Chromium has no sandbox for root, and loads only the test's own pages.
-                        "--no-sandbox")
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
-        return new Browser(process, profile);
+                        "--disable-dev-shm-usage");
+        if (System.getProperty("user.name").equals("root")) {
+            // Chromium has no sandbox for root.
+            options.addArguments("--no-sandbox");
+        }
+        options.setScriptTimeout(TIMEOUT);
+        options.setPageLoadTimeout(TIMEOUT);
+        LoggingPreferences logs = new LoggingPreferences();
+        logs.enable(LogType.BROWSER, Level.SEVERE);
+        options.setCapability(ChromeOptions.LOGGING_PREFS, logs);
+        return options;
     }
 
     /** Loads a page and waits until loading is complete. */
     public void open(String uri) {
-        command("Page.navigate", Map.of("url", uri));
-        awaitTrue("document.readyState === 'complete' && location.href !== 'about:blank'");
+        driver.get(uri);
     }
 
     /** Evaluates an expression on the page, and waits for the result of a promise. */
     public JsonNode evaluate(String expression) {
-        JsonNode answer = command(
-                "Runtime.evaluate", Map.of("expression", expression, "awaitPromise", true, "returnByValue", true));
-        if (answer.has("exceptionDetails")) {
-            throw new AssertionError(expression + " failed: " + answer.path("exceptionDetails"));
-        }
-        return answer.path("result").path("value");
+        return JSON.valueToTree(driver.executeScript("return (" + expression + ")"));
+    }
+
+    /** Executes statements on the page, as the body of a function. */
+    public void execute(String statements) {
+        driver.executeScript(statements);
     }
 
     public void awaitTrue(String expression) {
@@ -141,18 +160,17 @@ public final class Browser implements AutoCloseable {
 
     /** Submits a form and waits for the next page, because expressions can fail during the navigation. */
     public void submit(String selector) {
-        int before = loads.get();
-        evaluate("document.querySelector(" + quoted(selector) + ").submit()");
-        await().untilAsserted(() -> assertThat(loads.get())
-                .as("loaded pages, with the errors %s", errors())
-                .isGreaterThan(before));
+        execute("window.submitted = true; document.querySelector(" + quoted(selector) + ").submit()");
+        await().ignoreExceptionsInstanceOf(WebDriverException.class)
+                .untilAsserted(() -> assertThat(evaluate("!window.submitted && document.readyState === 'complete'")
+                                .asBoolean())
+                        .as(() -> "the next page has loaded, with the errors " + errors())
+                        .isTrue());
     }
 
     /** Reloads the page and waits until loading is complete. */
     public void reload() {
-        int before = loads.get();
-        command("Page.reload", Map.of());
-        await().until(() -> loads.get() > before);
+        driver.navigate().refresh();
     }
 
     /** Goes to a fragment of the current page, as a link does. */
@@ -162,143 +180,60 @@ public final class Browser implements AutoCloseable {
 
     /** Presses and releases {@code Tab}, {@code Enter} or {@code Escape}. */
     public void press(String key) {
-        int code = Map.of("Tab", 9, "Enter", 13, "Escape", 27).get(key);
-        String text = key.equals("Enter") ? "\r" : "";
-        command(
-                "Input.dispatchKeyEvent",
-                Map.of("type", "keyDown", "key", key, "code", key, "windowsVirtualKeyCode", code, "text", text));
-        command(
-                "Input.dispatchKeyEvent",
-                Map.of("type", "keyUp", "key", key, "code", key, "windowsVirtualKeyCode", code));
+        new Actions(driver).sendKeys(KEYS.get(key)).perform();
     }
 
+    /** Types into the element that has the focus. */
     public void type(String text) {
-        command("Input.insertText", Map.of("text", text));
+        new Actions(driver).sendKeys(text).perform();
     }
 
+    /** Sets the size of the page. A window cannot be as narrow as a phone. */
     public void resize(int width, int height) {
-        command(
+        devTools.executeCdpCommand(
                 "Emulation.setDeviceMetricsOverride",
                 Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
     }
 
     public void preferDark(boolean dark) {
         Map<String, String> scheme = Map.of("name", "prefers-color-scheme", "value", dark ? "dark" : "light");
-        command("Emulation.setEmulatedMedia", Map.of("features", List.of(scheme)));
+        devTools.executeCdpCommand("Emulation.setEmulatedMedia", Map.of("features", List.of(scheme)));
     }
 
     /** Saves a screenshot of the whole page. */
     public void screenshot(Path file) throws IOException {
-        JsonNode size = command("Page.getLayoutMetrics", Map.of()).path("cssContentSize");
-        Map<String, Object> clip = Map.of(
-                "x",
-                0,
-                "y",
-                0,
-                "width",
-                size.path("width").asInt(),
-                "height",
-                size.path("height").asInt(),
-                "scale",
-                1);
-        JsonNode picture = command(
+        JsonNode size = JSON.valueToTree(
+                devTools.executeCdpCommand("Page.getLayoutMetrics", Map.of()).get("cssContentSize"));
+        int width = size.path("width").asInt();
+        int height = size.path("height").asInt();
+        Map<String, Integer> clip = Map.of("x", 0, "y", 0, "width", width, "height", height, "scale", 1);
+        Map<String, Object> picture = devTools.executeCdpCommand(
                 "Page.captureScreenshot",
                 Map.of("format", "png", "optimizeForSpeed", true, "captureBeyondViewport", true, "clip", clip));
         Files.createDirectories(file.getParent());
-        Files.write(file, Base64.getDecoder().decode(picture.path("data").asText()));
+        Files.write(file, Base64.getDecoder().decode((String) picture.get("data")));
     }
 
     /** Returns the errors since the start: script errors, policy violations and failed requests. */
-    public List<String> errors() {
+    public synchronized List<String> errors() {
+        driver.manage().logs().get(LogType.BROWSER).forEach(entry -> errors.add(entry.getMessage()));
         return List.copyOf(errors);
-    }
-
-    private JsonNode command(String method, Map<String, ?> parameters) {
-        return send(method, parameters, session);
-    }
-
-    private JsonNode send(String method, Map<String, ?> parameters, String inSession) {
-        int id = lastId.incrementAndGet();
-        CompletableFuture<JsonNode> answer = new CompletableFuture<>();
-        answers.put(id, answer);
-        Map<String, Object> request = new HashMap<>(Map.of("id", id, "method", method, "params", parameters));
-        if (!inSession.isEmpty()) {
-            request.put("sessionId", inSession);
-        }
-        try {
-            synchronized (requests) {
-                requests.write(JSON.writeValueAsBytes(request));
-                requests.write(0);
-                requests.flush();
-            }
-            JsonNode message = answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
-            if (message.has("error")) {
-                throw new AssertionError(method + " failed: " + message.path("error"));
-            }
-            return message.path("result");
-        } catch (Exception e) {
-            throw new AssertionError("Chromium did not respond to " + method, e);
-        }
-    }
-
-    private void read() {
-        ByteArrayOutputStream message = new ByteArrayOutputStream();
-        byte[] buffer = new byte[64 * 1024];
-        try (InputStream in = process.getInputStream()) {
-            for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
-                for (int i = 0; i < n; i++) {
-                    if (buffer[i] != 0) {
-                        message.write(buffer[i]);
-                    } else {
-                        received(JSON.readTree(message.toString(StandardCharsets.UTF_8)));
-                        message.reset();
-                    }
-                }
-            }
-        } catch (IOException e) {
-            // Chromium has exited; the pending requests fail below.
-        }
-        answers.values().forEach(answer -> answer.completeExceptionally(new IOException("Chromium has exited")));
-    }
-
-    private void received(JsonNode message) {
-        if (message.has("id")) {
-            CompletableFuture<JsonNode> answer =
-                    answers.remove(message.path("id").asInt());
-            if (answer != null) {
-                answer.complete(message);
-            }
-            return;
-        }
-        JsonNode parameters = message.path("params");
-        switch (message.path("method").asText()) {
-            case "Page.loadEventFired" -> loads.incrementAndGet();
-            case "Runtime.exceptionThrown" ->
-                errors.add(parameters.path("exceptionDetails").toString());
-            case "Log.entryAdded" -> {
-                if (parameters.path("entry").path("level").asText().equals("error")) {
-                    errors.add(parameters.path("entry").path("text").asText() + " "
-                            + parameters.path("entry").path("url").asText());
-                }
-            }
-            default -> {}
-        }
     }
 
     @Override
     public void close() throws IOException {
-        List<ProcessHandle> all = new ArrayList<>(process.descendants().toList());
-        requests.close();
+        List<ProcessHandle> chromium = chromedriver.process().descendants().toList();
         try {
-            if (!process.waitFor(5, TimeUnit.SECONDS)) {
-                process.destroyForcibly().waitFor(5, TimeUnit.SECONDS);
-            }
-            for (ProcessHandle each : all) {
-                each.onExit().get(5, TimeUnit.SECONDS);
-            }
-        } catch (Exception e) {
-            all.forEach(ProcessHandle::destroyForcibly);
+            driver.quit();
+        } finally {
+            // A process that is still exiting could write into the directory.
+            chromium.forEach(ProcessHandle::destroyForcibly);
+            stop(chromedriver, directory);
         }
-        FileSystemUtils.deleteRecursively(profile);
+    }
+
+    private static void stop(JavaProcess chromedriver, Path directory) throws IOException {
+        chromedriver.close();
+        FileSystemUtils.deleteRecursively(directory);
     }
 }
