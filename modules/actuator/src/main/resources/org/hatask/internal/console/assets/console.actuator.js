@@ -89,7 +89,7 @@ async function send(path, options) {
     const headers = { Accept: 'application/json', 'X-Requested-With': 'XMLHttpRequest', ...options.headers };
     return await fetch(endpoint + path, { ...options, headers, redirect: 'manual', cache: 'no-store' });
   } catch (error) {
-    throw new Error(error.name === 'TimeoutError' ? 'The node does not respond.' : 'The node cannot be reached.');
+    throw new Error(error.name === 'TimeoutError' ? 'The node does not respond.' : 'The node cannot be reached.', { cause: error });
   }
 }
 
