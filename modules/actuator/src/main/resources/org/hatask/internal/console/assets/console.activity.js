@@ -24,36 +24,64 @@ export async function loadActivity(name) {
 /** Renders the charts for the sum of all names in the activity, and the durations of the given name. They start at the first minute with work. */
 export function charts(activity, now, name) {
   const hour = ['succeeded', 'failed', 'retried', 'backlog'].map(series =>
-    Array.from({ length: MINUTES }, (_, minute) => sum(Object.values(activity.tasks).map(task => task[series][minute]))));
+    Array.from({ length: MINUTES }, (_, minute) =>
+      sum(Object.values(activity.tasks).map(task => task[series][minute])),
+    ),
+  );
   const firstBusy = hour[0].findIndex((_, minute) => hour.some(values => values[minute] > 0));
   const first = Math.min(Math.max(0, firstBusy), MINUTES - FEWEST_MINUTES);
   const [succeeded, failed, retried, backlog] = hour.map(values => values.slice(first));
   const start = `${MINUTES - first} min ago${activity.cutOff ? ', incomplete' : ''}`;
   const peak = values => `peak ${number(Math.max(...values))}/min`;
-  const chart = (title, total, detail, values, tone, format = number) => h('figure', { 'data-key': title },
-    h('figcaption', null, h('b', null, `${title} ${total}`), h('span', null, detail)),
-    bars(values, tone, 56, minute => `${moment(Date.parse(activity.from) + (first + minute) * MINUTE, now)}: ${format(values[minute])}`),
-    h('div', { class: 'axis' }, h('span', null, start), h('span', null, 'now')));
+  const chart = (title, total, detail, values, tone, format = number) =>
+    h(
+      'figure',
+      { 'data-key': title },
+      h('figcaption', null, h('b', null, `${title} ${total}`), h('span', null, detail)),
+      bars(
+        values,
+        tone,
+        56,
+        minute => `${moment(Date.parse(activity.from) + (first + minute) * MINUTE, now)}: ${format(values[minute])}`,
+      ),
+      h('div', { class: 'axis' }, h('span', null, start), h('span', null, 'now')),
+    );
   const due = count => counted([count], activity.countCap);
   const means = name && activity.tasks[name]?.meanMicros?.slice(first).map(micros => micros / 1000);
-  return h('div', { class: 'charts', 'data-key': 'charts' },
+  return h(
+    'div',
+    { class: 'charts', 'data-key': 'charts' },
     chart('Succeeded', number(sum(succeeded)), peak(succeeded), succeeded, 'ok'),
     chart('Failed', number(sum(failed)), `${plural(sum(retried), 'retry', 'retries')} after an error`, failed, 'bad'),
     // The current minute may have no sample yet, so the caption shows only the peak.
     chart('Backlog', '', `peak ${due(Math.max(...backlog))} due`, backlog, 'quiet'),
-    means && chart('Mean duration', '', `peak ${duration(Math.max(...means))}`, means, 'quiet', duration));
+    means && chart('Mean duration', '', `peak ${duration(Math.max(...means))}`, means, 'quiet', duration),
+  );
 }
 
 /** Renders the throughput of one name for a table cell. */
 export function smallChart({ succeeded, failed }) {
-  return [bars(succeeded, 'ok', 18), h('small', null, `${number(sum(succeeded))} succeeded, ${number(sum(failed))} failed`)];
+  return [
+    bars(succeeded, 'ok', 18),
+    h('small', null, `${number(sum(succeeded))} succeeded, ${number(sum(failed))} failed`),
+  ];
 }
 
 function bars(values, tone, height, describe) {
   const most = Math.max(...values);
-  return s('svg', { class: `bars ${tone}`, width: '100%', height, 'aria-hidden': 'true' }, values.map((value, minute) => {
-    const size = Math.max(2, value / most * height);
-    return value > 0 && s('rect', { x: percent(minute / values.length), y: height - size, width: percent(0.8 / values.length), height: size },
-      describe && s('title', null, describe(minute)));
-  }));
+  return s(
+    'svg',
+    { class: `bars ${tone}`, width: '100%', height, 'aria-hidden': 'true' },
+    values.map((value, minute) => {
+      const size = Math.max(2, (value / most) * height);
+      return (
+        value > 0 &&
+        s(
+          'rect',
+          { x: percent(minute / values.length), y: height - size, width: percent(0.8 / values.length), height: size },
+          describe && s('title', null, describe(minute)),
+        )
+      );
+    }),
+  );
 }

@@ -50,7 +50,7 @@ export function read(path, params = {}) {
 /** Reads one task or batch. Throws if this node has no access to the task store, because null would mean that the subject does not exist. */
 export async function readSubject(path, params) {
   const subject = await read(path, params);
-  if (subject === null && await read('/batches', { limit: 1 }) === null) {
+  if (subject === null && (await read('/batches', { limit: 1 })) === null) {
     throw new Error('This node does not process durable tasks at present. Open the console of another node.');
   }
   return subject;
@@ -71,7 +71,10 @@ export async function sendCommand(path, command) {
       headers[token.dataset.header] = token.content;
     }
     const response = await send(path, {
-      method: 'POST', headers, body: JSON.stringify(command), signal: AbortSignal.timeout(COMMAND_TIMEOUT),
+      method: 'POST',
+      headers,
+      body: JSON.stringify(command),
+      signal: AbortSignal.timeout(COMMAND_TIMEOUT),
     });
     if (!response.ok) {
       return { done: false, message: await problem(response) };
@@ -89,7 +92,9 @@ async function send(path, options) {
     const headers = { Accept: 'application/json', 'X-Requested-With': 'XMLHttpRequest', ...options.headers };
     return await fetch(endpoint + path, { ...options, headers, redirect: 'manual', cache: 'no-store' });
   } catch (error) {
-    throw new Error(error.name === 'TimeoutError' ? 'The node does not respond.' : 'The node cannot be reached.', { cause: error });
+    throw new Error(error.name === 'TimeoutError' ? 'The node does not respond.' : 'The node cannot be reached.', {
+      cause: error,
+    });
   }
 }
 

@@ -3,13 +3,34 @@
 import { read, readSubject } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
-import { badge, cell, chips, code, empty, facts, figure, link, longCell, pages, percent, rowHeader, section, table, toneOf } from './console.parts.js';
+import {
+  badge,
+  cell,
+  chips,
+  code,
+  empty,
+  facts,
+  figure,
+  link,
+  longCell,
+  pages,
+  percent,
+  rowHeader,
+  section,
+  table,
+  toneOf,
+} from './console.parts.js';
 import { batchUrl, taskUrl, url } from './console.route.js';
 import { failedChildren } from './console.task.js';
 import { duration, isoMillis, moment, number, since } from './console.text.js';
 
 const PAGE = 20;
-const FILTERS = [['All', undefined], ['Unfinished', 'STAGING,RUNNING,CANCELLING'], ['Failed', 'FAILED'], ['Failed children', undefined, 'failed']];
+const FILTERS = [
+  ['All', undefined],
+  ['Unfinished', 'STAGING,RUNNING,CANCELLING'],
+  ['Failed', 'FAILED'],
+  ['Failed children', undefined, 'failed'],
+];
 
 export const batchesView = {
   title: () => 'Batches',
@@ -31,27 +52,55 @@ export const batchView = {
 };
 
 function list({ batches, next }, { state, children, after }, now) {
-  const rows = batches.map(batch => h('tr', { 'data-key': batch.id },
-    rowHeader(link(batchUrl(batch.id), batch.parent && `${batch.parent} `, `→ ${batch.then}`), h('small', { class: 'id' }, batch.id),
-      batch.outerBatchId && h('small', { class: 'id' }, `in ${batch.outerBatchId}`)),
-    cell('State', stateOf(batch), batch.round > 1 && h('small', null, `round ${batch.round}`)),
-    longCell('Progress', progress(batch)),
-    cell('Started', moment(batch.createdAt, now)),
-    figure('Time', time(batch, now)),
-    actionCell(batchCommands(batch))));
+  const rows = batches.map(batch =>
+    h(
+      'tr',
+      { 'data-key': batch.id },
+      rowHeader(
+        link(batchUrl(batch.id), batch.parent && `${batch.parent} `, `→ ${batch.then}`),
+        h('small', { class: 'id' }, batch.id),
+        batch.outerBatchId && h('small', { class: 'id' }, `in ${batch.outerBatchId}`),
+      ),
+      cell('State', stateOf(batch), batch.round > 1 && h('small', null, `round ${batch.round}`)),
+      longCell('Progress', progress(batch)),
+      cell('Started', moment(batch.createdAt, now)),
+      figure('Time', time(batch, now)),
+      actionCell(batchCommands(batch)),
+    ),
+  );
   const extent = children && (next ? '. Older batches were not searched.' : '. No older batch matches.');
-  return section({ id: 'batches', title: 'Stored batches', note: ['The newest first', extent] },
-    chips('Filter', FILTERS.map(([text, states, outcome]) =>
-      ({ text, href: url('batches', { state: states, children: outcome }), current: states === state && outcome === children }))),
-    rows.length > 0 ? table('Batches', ['Batch', 'State', 'Progress', 'Started', '#Time', commandsColumn], rows)
-      : state === 'FAILED' ? empty('No batch has failed in its then task. See also Failed children.')
-        : empty(next ? 'None of the searched batches matches.' : state || children || after ? 'No batch matches.' : 'No batch is stored. A durable task with the attribute then starts a batch, and so does HaTasks.batch.'),
-    pages(after, next, position => url('batches', { state, children, after: position }), ['Newest', children ? 'Search older batches' : 'Older']));
+  return section(
+    { id: 'batches', title: 'Stored batches', note: ['The newest first', extent] },
+    chips(
+      'Filter',
+      FILTERS.map(([text, states, outcome]) => ({
+        text,
+        href: url('batches', { state: states, children: outcome }),
+        current: states === state && outcome === children,
+      })),
+    ),
+    rows.length > 0
+      ? table('Batches', ['Batch', 'State', 'Progress', 'Started', '#Time', commandsColumn], rows)
+      : state === 'FAILED'
+        ? empty('No batch has failed in its then task. See also Failed children.')
+        : empty(
+            next
+              ? 'None of the searched batches matches.'
+              : state || children || after
+                ? 'No batch matches.'
+                : 'No batch is stored. A durable task with the attribute then starts a batch, and so does HaTasks.batch.',
+          ),
+    pages(after, next, position => url('batches', { state, children, after: position }), [
+      'Newest',
+      children ? 'Search older batches' : 'Older',
+    ]),
+  );
 }
 
 function details(batch, now) {
   const task = (name, id) => (id ? link(taskUrl(id), name) : name);
-  return section({ id: 'details', title: 'Progress' },
+  return section(
+    { id: 'details', title: 'Progress' },
     h('div', { class: 'batch-progress' }, progress(batch)),
     facts({
       Parent: task(batch.parent, batch.parentId),
@@ -61,7 +110,8 @@ function details(batch, now) {
       'Scheduled for': batch.scheduledTime && moment(batch.scheduledTime, now),
       Started: moment(batch.createdAt, now),
       Time: time(batch, now),
-    }));
+    }),
+  );
 }
 
 function stateOf({ state, failed, endedAt }) {
@@ -69,7 +119,10 @@ function stateOf({ state, failed, endedAt }) {
 }
 
 function time({ createdAt, endedAt, remaining }, now) {
-  return [since(createdAt, endedAt ?? now), remaining && h('small', null, `about ${duration(isoMillis(remaining))} left`)];
+  return [
+    since(createdAt, endedAt ?? now),
+    remaining && h('small', null, `about ${duration(isoMillis(remaining))} left`),
+  ];
 }
 
 function progress(batch) {
@@ -77,34 +130,73 @@ function progress(batch) {
   let finished = 0;
   const bars = outcomes.map(outcome => {
     finished += batch[outcome];
-    return s('rect', { class: outcome, x: percent((finished - batch[outcome]) / batch.total), width: percent(batch[outcome] / batch.total), height: 12 });
+    return s('rect', {
+      class: outcome,
+      x: percent((finished - batch[outcome]) / batch.total),
+      width: percent(batch[outcome] / batch.total),
+      height: 12,
+    });
   });
   return [
-    s('svg', { class: 'progress', width: '100%', height: 12, role: 'progressbar', 'aria-label': 'Finished children', 'aria-valuemax': batch.total, 'aria-valuenow': finished }, bars),
-    h('small', null, h('b', { class: 'part' }, `${number(finished)} of ${number(batch.total)}`),
-      outcomes.map(outcome => [' ', h('span', { class: `part ${outcome}` }, `${number(batch[outcome])} ${outcome}`)])),
+    s(
+      'svg',
+      {
+        class: 'progress',
+        width: '100%',
+        height: 12,
+        role: 'progressbar',
+        'aria-label': 'Finished children',
+        'aria-valuemax': batch.total,
+        'aria-valuenow': finished,
+      },
+      bars,
+    ),
+    h(
+      'small',
+      null,
+      h('b', { class: 'part' }, `${number(finished)} of ${number(batch.total)}`),
+      outcomes.map(outcome => [' ', h('span', { class: `part ${outcome}` }, `${number(batch[outcome])} ${outcome}`)]),
+    ),
     batch.problem && h('small', { class: 'failed' }, batch.problem),
   ];
 }
 
 function deleteCommand({ batch: { id, parent, then }, allowsDelete }) {
-  return allowsDelete && command({
-    verb: 'Delete', subject: `the batch of ${parent ?? then}`, path: '/batches', body: () => ({ id }),
-    effect: `The batch is deleted with its children and with ${then}. Its parent and its inner batches stay. This cannot be undone.`,
-  });
+  return (
+    allowsDelete &&
+    command({
+      verb: 'Delete',
+      subject: `the batch of ${parent ?? then}`,
+      path: '/batches',
+      body: () => ({ id }),
+      effect: `The batch is deleted with its children and with ${then}. Its parent and its inner batches stay. This cannot be undone.`,
+    })
+  );
 }
 
 function batchCommands({ id, parent, then, state, failed, startedAt }) {
-  const common = { subject: `the batch of ${parent ?? then}`, detail: `The children are followed by ${then}.`, path: '/batches', body: () => ({ id }) };
+  const common = {
+    subject: `the batch of ${parent ?? then}`,
+    detail: `The children are followed by ${then}.`,
+    path: '/batches',
+    body: () => ({ id }),
+  };
   const isRunning = state === 'RUNNING';
   return [
-    isRunning && command({
-      ...common, verb: 'Cancel',
-      effect: 'After about a second, no further child starts. Running children are asked to stop. The task that follows the children does not run, or is stopped. This cannot be undone.',
-    }),
-    (state === 'FAILED' || (failed > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) && command({
-      ...common, verb: 'Retry', label: 'Retry failed',
-      effect: 'The failed and parked children run again. Then the task that follows the children runs, even if it has run before. If no child has failed, only that task runs again.',
-    }),
+    isRunning &&
+      command({
+        ...common,
+        verb: 'Cancel',
+        effect:
+          'After about a second, no further child starts. Running children are asked to stop. The task that follows the children does not run, or is stopped. This cannot be undone.',
+      }),
+    (state === 'FAILED' || (failed > 0 && Boolean(startedAt) && (isRunning || state === 'SUCCEEDED'))) &&
+      command({
+        ...common,
+        verb: 'Retry',
+        label: 'Retry failed',
+        effect:
+          'The failed and parked children run again. Then the task that follows the children runs, even if it has run before. If no child has failed, only that task runs again.',
+      }),
   ];
 }

@@ -2,7 +2,20 @@
 
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
-import { cell, empty, facts, failed, figure, folded, link, longCell, rowHeader, section, table, unknown } from './console.parts.js';
+import {
+  cell,
+  empty,
+  facts,
+  failed,
+  figure,
+  folded,
+  link,
+  longCell,
+  rowHeader,
+  section,
+  table,
+  unknown,
+} from './console.parts.js';
 import { rateCurve } from './console.rates.js';
 import { url } from './console.route.js';
 import { counted, duration, isoMillis, number, plural, rate } from './console.text.js';
@@ -16,50 +29,85 @@ const PROMISES = {
 
 /** Renders the statistics of some of the report's tasks, optionally with the totals of all tasks. */
 export function calls(report, tasks, withTotals) {
-  return section({ id: 'calls', title: 'Calls', note: withTotals && callsNote(report) }, tasks.length === 0
-    ? empty('This application has no tasks. Put @HaTask on a method of a bean.')
-    : table('Calls', ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', '#Executed', 'On'],
-      tasks.map(task => callRow(task, report.members))));
+  return section(
+    { id: 'calls', title: 'Calls', note: withTotals && callsNote(report) },
+    tasks.length === 0
+      ? empty('This application has no tasks. Put @HaTask on a method of a bean.')
+      : table(
+          'Calls',
+          ['Task', 'Role', '#Calls', 'Rate', '#Median', '#99 %', '#Failed', '#Retries', '#Executed', 'On'],
+          tasks.map(task => callRow(task, report.members)),
+        ),
+  );
 }
 
 /** Renders the facts of the table of calls that also apply to a stored task. */
 export function declaration(task, members) {
-  return section({ id: 'declaration', title: 'Declaration' },
-    facts({ Role: task.role, Promise: PROMISES[task.promise], Nodes: nodesOf(task, members) }));
+  return section(
+    { id: 'declaration', title: 'Declaration' },
+    facts({ Role: task.role, Promise: PROMISES[task.promise], Nodes: nodesOf(task, members) }),
+  );
 }
 
 function nodesOf({ nodes, missingOn }, members) {
   const missing = Object.entries(missingOn);
-  return [`${nodes.length} of ${members.length}`, missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', '))];
+  return [
+    `${nodes.length} of ${members.length}`,
+    missing.length > 0 && h('small', null, missing.map(([node, lack]) => `${node} ${lack}`).join(', ')),
+  ];
 }
 
 function callsNote({ totals, members, node: self }) {
   const linksOff = members.some(node => node.id === self.id && node.links === 'NONE');
   const missing = members.filter(node => !node.totals);
   const silent = missing.filter(node => !linksOff && node.links === 'BOTH').map(node => node.id);
-  const scope = linksOff ? 'this node since its start' : `all ${missing.length > silent.length ? 'linked ' : ''}nodes since their start`;
-  return `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on ${scope}`
-    + (silent.length > 0 ? ` · without ${silent.join(', ')}: no response` : '');
+  const scope = linksOff
+    ? 'this node since its start'
+    : `all ${missing.length > silent.length ? 'linked ' : ''}nodes since their start`;
+  return (
+    `${plural(totals.calls, 'call', 'calls')}, ${rate(totals.perSecond)}, ${number(totals.failures)} failed, on ${scope}` +
+    (silent.length > 0 ? ` · without ${silent.join(', ')}: no response` : '')
+  );
 }
 
 function callRow(task, members) {
-  return h('tr', { 'data-key': task.task },
+  return h(
+    'tr',
+    { 'data-key': task.task },
     rowHeader(link(url('tasks', { task: task.task }), task.task)),
     cell('Role', task.role, h('small', null, PROMISES[task.promise])),
     figure('Calls', number(task.calls)),
     cell('Rate', h('span', { class: 'rate' }, rate(task.perSecond)), task.calls > 0 && sparkline(rateCurve(task.task))),
     figure('Median', time(task.p50Millis)),
     figure('99 %', time(task.p99Millis)),
-    figure('Failed', task.failures === 0 ? '0' : failed(`${number(task.failures)} (${share(task.failures / task.calls)})`)),
+    figure(
+      'Failed',
+      task.failures === 0 ? '0' : failed(`${number(task.failures)} (${share(task.failures / task.calls)})`),
+    ),
     figure('Retries', number(task.retries)),
     figure('Executed', number(task.executed)),
-    cell('On', nodesOf(task, members), byNode(task)));
+    cell('On', nodesOf(task, members), byNode(task)),
+  );
 }
 
 function byNode(task) {
   const nodes = Object.entries(task.byNode);
-  return nodes.length > 0 && h('details', { 'data-key': 'by-node' }, h('summary', null, 'by node'), nodes.map(([node, its]) =>
-    h('small', null, h('b', null, node), ` called ${number(its.calls)}, ${rate(its.perSecond)}, ${number(its.failures)} failed · executed ${number(its.executed)}`)));
+  return (
+    nodes.length > 0 &&
+    h(
+      'details',
+      { 'data-key': 'by-node' },
+      h('summary', null, 'by node'),
+      nodes.map(([node, its]) =>
+        h(
+          'small',
+          null,
+          h('b', null, node),
+          ` called ${number(its.calls)}, ${rate(its.perSecond)}, ${number(its.failures)} failed · executed ${number(its.executed)}`,
+        ),
+      ),
+    )
+  );
 }
 
 function time(millis) {
@@ -72,41 +120,81 @@ function share(part) {
 
 function sparkline(points) {
   const most = Math.max(...points, 1e-9);
-  const path = points.map((value, i) => `${(i * 80 / Math.max(1, points.length - 1)).toFixed(1)},${(17 - value / most * 15).toFixed(1)}`);
-  return s('svg', { class: 'spark', width: 80, height: 18, 'aria-hidden': 'true' },
-    points.length > 1 && s('polyline', { points: path.join(' ') }));
+  const path = points.map(
+    (value, i) => `${((i * 80) / Math.max(1, points.length - 1)).toFixed(1)},${(17 - (value / most) * 15).toFixed(1)}`,
+  );
+  return s(
+    'svg',
+    { class: 'spark', width: 80, height: 18, 'aria-hidden': 'true' },
+    points.length > 1 && s('polyline', { points: path.join(' ') }),
+  );
 }
 
 export function limits(all, countCap) {
-  return section({ id: 'limits', title: 'Limits', note: 'Running and due tasks in the whole cluster' },
-    folded('Limits', ['Limit', 'Allows', '#Running', '#Waiting', '#Oldest', commandsColumn], all.map(limit =>
-      h('tr', { 'data-key': `limit-${limit.name}-${limit.perKey}` },
-        rowHeader(limit.name, h('small', null, limit.tasks.join(', '))),
-        longCell('Allows', allowed(limit.effective, limit),
-          !limit.declared ? h('small', { class: 'failed' }, 'overridden, but no running node declares this limit')
-            : limit.overridden && h('small', null, `overridden; the application declares ${allowed(limit.declared, limit)}`),
-          limit.nodesDisagree && h('small', { class: 'failed' }, 'the nodes declare different values; the strictest apply')),
-        figure('Running', counted([limit.running], countCap)),
-        figure('Waiting', counted([limit.waiting], countCap)),
-        figure('Oldest', limit.oldestDue ? duration(isoMillis(limit.oldestDue)) : unknown()),
-        actionCell(limitCommands(limit))))));
+  return section(
+    { id: 'limits', title: 'Limits', note: 'Running and due tasks in the whole cluster' },
+    folded(
+      'Limits',
+      ['Limit', 'Allows', '#Running', '#Waiting', '#Oldest', commandsColumn],
+      all.map(limit =>
+        h(
+          'tr',
+          { 'data-key': `limit-${limit.name}-${limit.perKey}` },
+          rowHeader(limit.name, h('small', null, limit.tasks.join(', '))),
+          longCell(
+            'Allows',
+            allowed(limit.effective, limit),
+            !limit.declared
+              ? h('small', { class: 'failed' }, 'overridden, but no running node declares this limit')
+              : limit.overridden &&
+                  h('small', null, `overridden; the application declares ${allowed(limit.declared, limit)}`),
+            limit.nodesDisagree &&
+              h('small', { class: 'failed' }, 'the nodes declare different values; the strictest apply'),
+          ),
+          figure('Running', counted([limit.running], countCap)),
+          figure('Waiting', counted([limit.waiting], countCap)),
+          figure('Oldest', limit.oldestDue ? duration(isoMillis(limit.oldestDue)) : unknown()),
+          actionCell(limitCommands(limit)),
+        ),
+      ),
+    ),
+  );
 }
 
 function allowed({ concurrency, rate: starts }, { perKey, ordered }) {
   const scope = perKey ? ' per key' : '';
-  return [concurrency && `${number(concurrency)} at a time${scope}`, starts && `rate ${starts}${scope}`, ordered && 'each key in order'].filter(Boolean).join(', ');
+  return [
+    concurrency && `${number(concurrency)} at a time${scope}`,
+    starts && `rate ${starts}${scope}`,
+    ordered && 'each key in order',
+  ]
+    .filter(Boolean)
+    .join(', ');
 }
 
 function limitCommands({ name, declared, overridden }) {
-  const change = (field, input) => command({
-    verb: 'Change', label: `Change ${field}`, subject: `the ${field} of ${name}`, path: '/limits', input,
-    effect: `This ${field} overrides the declared one in the whole cluster, also after restarts. Running tasks continue.`,
-    body: ({ text }) => ({ name, [field]: text }),
-  });
+  const change = (field, input) =>
+    command({
+      verb: 'Change',
+      label: `Change ${field}`,
+      subject: `the ${field} of ${name}`,
+      path: '/limits',
+      input,
+      effect: `This ${field} overrides the declared one in the whole cluster, also after restarts. Running tasks continue.`,
+      body: ({ text }) => ({ name, [field]: text }),
+    });
   return [
-    declared && [change('concurrency', 'Tasks at a time, at least 1'), change('rate', 'Starts per period, such as 100/1m')],
-    overridden && command({
-      verb: 'Restore', subject: `the limit ${name}`, path: '/limits', effect: 'The limit uses the values that the application declares.', body: () => ({ name }),
-    }),
+    declared && [
+      change('concurrency', 'Tasks at a time, at least 1'),
+      change('rate', 'Starts per period, such as 100/1m'),
+    ],
+    overridden &&
+      command({
+        verb: 'Restore',
+        subject: `the limit ${name}`,
+        path: '/limits',
+        effect: 'The limit uses the values that the application declares.',
+        body: () => ({ name }),
+      }),
   ];
 }

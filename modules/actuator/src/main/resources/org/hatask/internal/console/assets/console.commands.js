@@ -11,7 +11,8 @@ const HINTS_FOR_NO_MATCH = {
   Run: ' Tasks that are already due are left out.',
   Cancel: ' To cancel failed tasks, select Failed.',
   Dismiss: ' A task that halts an ordered key must be retried or cancelled.',
-  Delete: ' The tasks of a batch are deleted with their batch. A task that is unfinished or halts an ordered key must be cancelled first.',
+  Delete:
+    ' The tasks of a batch are deleted with their batch. A task that is unfinished or halts an ordered key must be cancelled first.',
 };
 
 /** The name of a table's last column. Like all buttons, the column is omitted if the endpoint is read-only. */
@@ -34,13 +35,28 @@ export function actionCell(...buttons) {
  * @param action the name of the command in the endpoint, if that is not the verb
  * @param resultLink renders a link for the notice, given the successful response
  */
-export function command({ verb, label = verb, subject, effect, detail, input, nodes, path = '', body, action = verb.toLowerCase(), resultLink }) {
+export function command({
+  verb,
+  label = verb,
+  subject,
+  effect,
+  detail,
+  input,
+  nodes,
+  path = '',
+  body,
+  action = verb.toLowerCase(),
+  resultLink,
+}) {
   return button(verb, label, `${label}${label === verb ? '' : ':'} ${subject}`, effect, async () => {
     const answer = await confirmed({ verb, subject, effect, detail, input, nodes });
     if (answer) {
       notify('', `${verb} ${subject}: in progress …`);
       const response = await send(path, { action, why: answer.why, ...body(answer) });
-      notify(response.done ? 'done' : 'refused', [`${verb} ${subject}: ${response.message}`, response.done && resultLink && [' ', resultLink(response)]]);
+      notify(response.done ? 'done' : 'refused', [
+        `${verb} ${subject}: ${response.message}`,
+        response.done && resultLink && [' ', resultLink(response)],
+      ]);
     }
   });
 }
@@ -79,14 +95,15 @@ async function changeAll(verb, effect, detail, request) {
   }
   $('notice').hidden = true;
   const subject = plural(count, 'task', 'tasks');
-  const answer = !bulk.stopped && await confirmed({ verb, subject, effect, detail, focusesBack: true });
+  const answer = !bulk.stopped && (await confirmed({ verb, subject, effect, detail, focusesBack: true }));
   if (!answer) {
     return null;
   }
   let changed = 0;
   let leftOut = 0;
   let after;
-  const status = () => `${verb} ${subject}: ${number(changed)} changed${leftOut > 0 ? `, ${number(leftOut)} left out` : ''}`;
+  const status = () =>
+    `${verb} ${subject}: ${number(changed)} changed${leftOut > 0 ? `, ${number(leftOut)} left out` : ''}`;
   do {
     notify('', `${status()} …`, changed / count);
     const chunk = await send('/durable', { ...request, asOf, after, why: answer.why });
@@ -97,7 +114,8 @@ async function changeAll(verb, effect, detail, request) {
     leftOut += chunk.conflicts;
     after = chunk.next;
   } while (after && !bulk.stopped);
-  return after ? ['', `${status()}, and then stopped.`]
+  return after
+    ? ['', `${status()}, and then stopped.`]
     : ['done', `${status()}.${changed + leftOut < count ? ' The other tasks have changed in the meantime.' : ''}`];
 }
 
@@ -117,7 +135,21 @@ async function countMatches(verb, request) {
 }
 
 function button(verb, label, description, effect, onclick) {
-  return commands && h('button', { type: 'button', 'data-key': label, 'data-action': verb.toLowerCase(), 'aria-label': description, title: effect, onclick }, label);
+  return (
+    commands &&
+    h(
+      'button',
+      {
+        type: 'button',
+        'data-key': label,
+        'data-action': verb.toLowerCase(),
+        'aria-label': description,
+        title: effect,
+        onclick,
+      },
+      label,
+    )
+  );
 }
 
 async function send(path, request) {
@@ -148,7 +180,9 @@ async function confirmed({ verb, subject, effect, detail, input, nodes = [], foc
   $('confirm-no').autofocus = Boolean(focusesBack);
   dialog.showModal();
   await new Promise(closed => dialog.addEventListener('close', closed, { once: true }));
-  return dialog.returnValue === 'yes' ? { text: field.value.trim() || null, why: reason.value.trim() || null, node: choice.value } : null;
+  return dialog.returnValue === 'yes'
+    ? { text: field.value.trim() || null, why: reason.value.trim() || null, node: choice.value }
+    : null;
 }
 
 /** Shows the state of a command. `progress` is from 0 to 1, and is omitted for no bar. */

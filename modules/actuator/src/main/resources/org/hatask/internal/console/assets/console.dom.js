@@ -117,6 +117,8 @@ function patch(live, want) {
       live.removeAttribute(name);
     }
   }
-  HANDLERS.forEach(name => { live[name] = want[name]; });
+  HANDLERS.forEach(name => {
+    live[name] = want[name];
+  });
   patchChildren(live, want);
 }

@@ -31,17 +31,19 @@ const HIDDEN_INTERVAL = 10_000;
 
 const MENU = { overview: 'Overview', tasks: 'Tasks', schedules: 'Schedules', batches: 'Batches', nodes: 'Nodes' };
 /** The first segment of a route is its entry in the menu. */
-const VIEWS = new Map(Object.entries({
-  overview: overviewView,
-  tasks: tasksView,
-  'tasks/search': searchView,
-  'tasks/task': taskView,
-  schedules: schedulesView,
-  'schedules/schedule': scheduleView,
-  batches: batchesView,
-  'batches/batch': batchView,
-  nodes: nodesView,
-}));
+const VIEWS = new Map(
+  Object.entries({
+    overview: overviewView,
+    tasks: tasksView,
+    'tasks/search': searchView,
+    'tasks/task': taskView,
+    schedules: schedulesView,
+    'schedules/schedule': scheduleView,
+    batches: batchesView,
+    'batches/batch': batchView,
+    nodes: nodesView,
+  }),
+);
 const NOT_FOUND = { title: () => 'Not found', render: () => empty('The console has no view at this address.') };
 
 /** The last report, its arrival time by the browser's clock, and why the latest request failed. */
@@ -80,7 +82,9 @@ function repeat(poll, interval) {
   let wake;
   (async () => {
     for (;;) {
-      const pause = new Promise(done => { wake = done; });
+      const pause = new Promise(done => {
+        wake = done;
+      });
       await poll().catch(reportError);
       const timer = setTimeout(wake, Math.max(document.hidden ? HIDDEN_INTERVAL : 0, interval()));
       await pause;
@@ -100,8 +104,12 @@ function followUrl() {
     shown = { route: requested };
     show($('view'));
   }
-  show($('views'), Object.entries(MENU).map(([name, text]) =>
-    h('a', { href: url(name), 'aria-current': name === path.split('/')[0] && 'page' }, text)));
+  show(
+    $('views'),
+    Object.entries(MENU).map(([name, text]) =>
+      h('a', { href: url(name), 'aria-current': name === path.split('/')[0] && 'page' }, text),
+    ),
+  );
   $('concerns').classList.toggle('brief', view !== overviewView);
   $('search').elements.q.value = params.q ?? '';
   render();
@@ -131,7 +139,11 @@ function render() {
 }
 
 function renderView() {
-  const { route: { view, params }, data, problem } = shown;
+  const {
+    route: { view, params },
+    data,
+    problem,
+  } = shown;
   const { report, receivedAt } = node;
   show($('title'), view.title(params));
   const parent = view.parent?.(params);
@@ -167,7 +179,10 @@ if (exposed) {
     location.hash = wanted;
   });
   if (showsValues) {
-    Object.assign($('search').elements.q, { placeholder: 'Id, name, key or text', ariaLabel: 'Search tasks and schedules by id, name, key or text' });
+    Object.assign($('search').elements.q, {
+      placeholder: 'Id, name, key or text',
+      ariaLabel: 'Search tasks and schedules by id, name, key or text',
+    });
   }
   document.addEventListener('visibilitychange', refresh);
   document.addEventListener('ha-command', refresh);
@@ -176,5 +191,7 @@ if (exposed) {
   // The report also grows old while a request is waiting for its response.
   setInterval(renderStatus, REPORT_INTERVAL);
 } else {
-  showStatus({ problem: 'The endpoint ha is not exposed over HTTP: add ha to management.endpoints.web.exposure.include.' });
+  showStatus({
+    problem: 'The endpoint ha is not exposed over HTTP: add ha to management.endpoints.web.exposure.include.',
+  });
 }

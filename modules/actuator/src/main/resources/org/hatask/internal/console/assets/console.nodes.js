@@ -3,14 +3,33 @@
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h } from './console.dom.js';
 import { components, groups } from './console.groups.js';
-import { badge, cell, chips, empty, figure, folded, longCell, meter, rowHeader, section, table, unknown } from './console.parts.js';
+import {
+  badge,
+  cell,
+  chips,
+  empty,
+  figure,
+  folded,
+  longCell,
+  meter,
+  rowHeader,
+  section,
+  table,
+  unknown,
+} from './console.parts.js';
 import { url } from './console.route.js';
 import { duration, megabytes, moment, number, rate, since } from './console.text.js';
 import { mastership, timeline } from './console.timeline.js';
 
 const CHANGES_SHOWN = 5;
 const DEPARTURE_TEXT = { IN_ORDER: ', gracefully', VANISHED: ', unexpectedly' };
-const SPANS = [[undefined, 'last changes'], ['600', '10 minutes'], ['3600', '1 hour'], ['86400', '1 day'], ['all', 'full history']];
+const SPANS = [
+  [undefined, 'last changes'],
+  ['600', '10 minutes'],
+  ['3600', '1 hour'],
+  ['86400', '1 day'],
+  ['all', 'full history'],
+];
 
 export const nodesView = {
   title: () => 'Nodes',
@@ -33,41 +52,93 @@ function membersNote(report) {
 
 function members(report, now) {
   const hasReasons = report.members.some(node => reason(node, now));
-  const rows = report.members.map(node => memberRow(node, report,
-    figure('Up for', since(node.since, now)),
-    hasReasons && longCell('Reason', reason(node, now) || unknown()),
-    ...workCells(node),
-    figure('Executed', node.totals ? number(node.totals.executed) : unknown()),
-    figure('Load', node.load?.system?.toFixed(2) ?? unknown()),
-    cell('Heap', node.load ? heap(node.load) : unknown()),
-    actionCell(isConnected(report) && nodeCommands(node, report))));
-  const departed = report.departed.map(node => departedRow(node, now, hasReasons ? 9 : 8,
-    actionCell(isConnected(report) && nodeCommand('Dismiss', node, 'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.'))));
-  return table('Nodes', ['Node', 'Role', 'State', '#Up for', hasReasons && 'Reason', '#Calls', '#In flight', '#Executed', '#Load', 'Heap', commandsColumn],
-    [rows, departed]);
+  const rows = report.members.map(node =>
+    memberRow(
+      node,
+      report,
+      figure('Up for', since(node.since, now)),
+      hasReasons && longCell('Reason', reason(node, now) || unknown()),
+      ...workCells(node),
+      figure('Executed', node.totals ? number(node.totals.executed) : unknown()),
+      figure('Load', node.load?.system?.toFixed(2) ?? unknown()),
+      cell('Heap', node.load ? heap(node.load) : unknown()),
+      actionCell(isConnected(report) && nodeCommands(node, report)),
+    ),
+  );
+  const departed = report.departed.map(node =>
+    departedRow(
+      node,
+      now,
+      hasReasons ? 9 : 8,
+      actionCell(
+        isConnected(report) &&
+          nodeCommand(
+            'Dismiss',
+            node,
+            'The status stops reporting that the node has left. If the node was drained, it may work again when it returns.',
+          ),
+      ),
+    ),
+  );
+  return table(
+    'Nodes',
+    [
+      'Node',
+      'Role',
+      'State',
+      '#Up for',
+      hasReasons && 'Reason',
+      '#Calls',
+      '#In flight',
+      '#Executed',
+      '#Load',
+      'Heap',
+      commandsColumn,
+    ],
+    [rows, departed],
+  );
 }
 
 /** Renders the short table of members for the overview. */
 export function membersInBrief(report, now) {
-  return table('Nodes', ['Node', 'Role', 'State', '#Calls', '#In flight'], [
-    report.members.map(node => memberRow(node, report, workCells(node))),
-    report.departed.map(node => departedRow(node, now, 4)),
-  ]);
+  return table(
+    'Nodes',
+    ['Node', 'Role', 'State', '#Calls', '#In flight'],
+    [
+      report.members.map(node => memberRow(node, report, workCells(node))),
+      report.departed.map(node => departedRow(node, now, 4)),
+    ],
+  );
 }
 
 function memberRow(node, report, ...cells) {
   const isSelf = node.id === report.node.id;
   const role = roleOf(node, report);
-  const details = [node.version && `version ${node.version}`, node.zone && `zone ${node.zone}`,
-    node.labels?.length && `labels ${node.labels.join(', ')}`, node.links !== 'BOTH' && 'accepts no links'];
-  return h('tr', { 'data-key': node.id, class: role === 'MASTER' ? 'is-master' : null },
+  const details = [
+    node.version && `version ${node.version}`,
+    node.zone && `zone ${node.zone}`,
+    node.labels?.length && `labels ${node.labels.join(', ')}`,
+    node.links !== 'BOTH' && 'accepts no links',
+  ];
+  return h(
+    'tr',
+    { 'data-key': node.id, class: role === 'MASTER' ? 'is-master' : null },
     rowHeader(
-      !isSelf && node.links === 'BOTH' && hasWebServer(node) && isAtOwnAddress(report) ? h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id) : node.id,
+      !isSelf && node.links === 'BOTH' && hasWebServer(node) && isAtOwnAddress(report)
+        ? h('a', { href: `${node.uri}/ha`, rel: 'noreferrer' }, node.id)
+        : node.id,
       isSelf && h('span', { class: 'tag' }, 'this node'),
-      h('small', null, details.filter(Boolean).join(' · '))),
-    cell('Role', h('span', { class: `role ${role.toLowerCase()}` }, role), !node.acceptsTasks && h('small', null, 'only calls'), ownedGroups(node.leads)),
+      h('small', null, details.filter(Boolean).join(' · ')),
+    ),
+    cell(
+      'Role',
+      h('span', { class: `role ${role.toLowerCase()}` }, role),
+      !node.acceptsTasks && h('small', null, 'only calls'),
+      ownedGroups(node.leads),
+    ),
     cell('State', condition(node)),
-    cells);
+    cells,
+  );
 }
 
 /** Returns the role of a member. For this node, the lease decides. */
@@ -83,22 +154,38 @@ function isAtOwnAddress(report) {
 
 function workCells({ totals, inFlight }) {
   return [
-    figure('Calls', totals ? rate(totals.perSecond) : unknown(), totals?.failures > 0 && h('small', { class: 'failed' }, `${number(totals.failures)} failed`)),
-    figure('In flight', inFlight == null ? unknown() : number(inFlight), totals?.queued > 0 && h('small', null, `${number(totals.queued)} queued`)),
+    figure(
+      'Calls',
+      totals ? rate(totals.perSecond) : unknown(),
+      totals?.failures > 0 && h('small', { class: 'failed' }, `${number(totals.failures)} failed`),
+    ),
+    figure(
+      'In flight',
+      inFlight == null ? unknown() : number(inFlight),
+      totals?.queued > 0 && h('small', null, `${number(totals.queued)} queued`),
+    ),
   ];
 }
 
 function departedRow(node, now, columns, ...cells) {
-  return h('tr', { 'data-key': `gone-${node.id}`, class: 'gone' },
+  return h(
+    'tr',
+    { 'data-key': `gone-${node.id}`, class: 'gone' },
     rowHeader(node.id),
-    h('td', { colspan: columns }, node.how === 'VANISHED' ? badge('bad', 'GONE') : badge('quiet', 'LEFT'),
-      ` ${since(node.at, now)} ago${DEPARTURE_TEXT[node.how] ?? ''}`),
-    cells);
+    h(
+      'td',
+      { colspan: columns },
+      node.how === 'VANISHED' ? badge('bad', 'GONE') : badge('quiet', 'LEFT'),
+      ` ${since(node.at, now)} ago${DEPARTURE_TEXT[node.how] ?? ''}`,
+    ),
+    cells,
+  );
 }
 
 function condition(node) {
   const { status } = node.health;
-  const kind = { UP: 'ok', OVERLOADED: 'info', UNREACHABLE: 'bad', SICK: 'bad', UNFIT: 'bad', FAILING: 'bad' }[status] ?? 'warn';
+  const kind =
+    { UP: 'ok', OVERLOADED: 'info', UNREACHABLE: 'bad', SICK: 'bad', UNFIT: 'bad', FAILING: 'bad' }[status] ?? 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),
     (node.state === 'UP' || status !== 'UP') && badge(kind, status),
@@ -110,19 +197,31 @@ function reason({ drained, health }, now) {
   return [
     drained && `drained by ${drained.by} at ${moment(drained.at, now)}${drained.why ? `: ${drained.why}` : ''}`,
     health.reason && `${health.reason}, for ${since(health.since, now)}`,
-  ].filter(Boolean).join('; ');
+  ]
+    .filter(Boolean)
+    .join('; ');
 }
 
 function heap({ heapUsed, heapMax }) {
-  return [meter(heapMax ? heapUsed / heapMax : 0, 'quiet'),
-    h('small', null, heapMax ? `${megabytes(heapUsed)} of ${megabytes(heapMax)}` : megabytes(heapUsed))];
+  return [
+    meter(heapMax ? heapUsed / heapMax : 0, 'quiet'),
+    h('small', null, heapMax ? `${megabytes(heapUsed)} of ${megabytes(heapMax)}` : megabytes(heapUsed)),
+  ];
 }
 
 /** Renders the groups of which a node is master. */
 function ownedGroups(leads = {}) {
   const all = Object.entries(leads);
-  return all.length > 0 && h('small', null, all.length > 3 ? `master of ${number(all.length)} groups`
-    : `master of ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`);
+  return (
+    all.length > 0 &&
+    h(
+      'small',
+      null,
+      all.length > 3
+        ? `master of ${number(all.length)} groups`
+        : `master of ${all.map(([group, partitions]) => (partitions > 1 ? `${group} (${number(partitions)})` : group)).join(', ')}`,
+    )
+  );
 }
 
 /** Omits the commands that the class CommandRules refuses, as far as the report shows the reason. */
@@ -134,13 +233,33 @@ function nodeCommands(node, report) {
   const hasSuccessor = others.some(other => other.masterEligible);
   const mustStayMaster = isManual ? appointed?.node === node.id : isMaster && !hasSuccessor;
   return [
-    !isMaster && node.state === 'UP' && node.masterEligible && node.acceptsTasks && nodeCommand('Promote', node,
-      `The node becomes master. ${master ? `${master.id} hands over gracefully.` : 'There is no master now.'}`, master?.epoch),
-    isMaster && (isManual || hasSuccessor) && nodeCommand('Demote', node,
-      `The node stops being master, and ${isManual ? 'there is no master until a node is promoted' : 'another node is elected'}.`, master?.epoch),
-    node.state === 'UP' && others.length > 0 && !mustStayMaster && nodeCommand('Drain', node,
-      'The node finishes its running tasks and gets no new ones, except calls that go to every node. '
-      + 'It is not master, and its readiness probe fails. This lasts until you resume the node, also after a restart.'),
+    !isMaster &&
+      node.state === 'UP' &&
+      node.masterEligible &&
+      node.acceptsTasks &&
+      nodeCommand(
+        'Promote',
+        node,
+        `The node becomes master. ${master ? `${master.id} hands over gracefully.` : 'There is no master now.'}`,
+        master?.epoch,
+      ),
+    isMaster &&
+      (isManual || hasSuccessor) &&
+      nodeCommand(
+        'Demote',
+        node,
+        `The node stops being master, and ${isManual ? 'there is no master until a node is promoted' : 'another node is elected'}.`,
+        master?.epoch,
+      ),
+    node.state === 'UP' &&
+      others.length > 0 &&
+      !mustStayMaster &&
+      nodeCommand(
+        'Drain',
+        node,
+        'The node finishes its running tasks and gets no new ones, except calls that go to every node. ' +
+          'It is not master, and its readiness probe fails. This lasts until you resume the node, also after a restart.',
+      ),
     node.state === 'DRAINED' && nodeCommand('Resume', node, 'The node is no longer drained, so it gets tasks again.'),
   ];
 }
@@ -152,16 +271,24 @@ function nodeCommand(verb, { id }, effect, epoch) {
 
 function masters(report, now, span) {
   const history = mastership(report, now);
-  const note = `When the master fails: ${report.architecture.whenTheMasterFails}.${appointment(report.appointed, now)}`
-    + (report.groups ? ' A dot marks an assignment of groups to a node.' : '');
-  return section({ id: 'mastership', title: 'Mastership', note },
-    chips('Time span', SPANS.map(([value, text]) => ({ text, href: url('nodes', { span: value }), current: value === span }))),
+  const note =
+    `When the master fails: ${report.architecture.whenTheMasterFails}.${appointment(report.appointed, now)}` +
+    (report.groups ? ' A dot marks an assignment of groups to a node.' : '');
+  return section(
+    { id: 'mastership', title: 'Mastership', note },
+    chips(
+      'Time span',
+      SPANS.map(([value, text]) => ({ text, href: url('nodes', { span: value }), current: value === span })),
+    ),
     timeline(history, report.members, span, now),
-    h('div', { id: 'changes' }, changes(history.terms, now)));
+    h('div', { id: 'changes' }, changes(history.terms, now)),
+  );
 }
 
 function appointment(appointed, now) {
-  const text = appointed?.node ? `${appointed.node} was appointed` : appointed?.demoted && `${appointed.demoted} was demoted`;
+  const text = appointed?.node
+    ? `${appointed.node} was appointed`
+    : appointed?.demoted && `${appointed.demoted} was demoted`;
   return text ? ` ${text} by ${appointed.by} at ${moment(appointed.since, now)}.` : '';
 }
 
@@ -169,14 +296,26 @@ function changes(terms, now) {
   if (terms.length === 0) {
     return empty('This node has not seen a master yet.');
   }
-  return folded('Changes of master', ['#Epoch', 'Master', 'From', '#Lasted', '#Gap before', 'Cause'], [...terms].reverse().map(term =>
-    h('tr', { 'data-key': `epoch-${term.epoch}` },
-      h('th', { scope: 'row', class: 'figure', 'data-label': 'Epoch' }, String(term.epoch)),
-      cell('Master', term.node),
-      cell('From', moment(term.begin, now)),
-      figure('Lasted', duration(term.end - term.begin), term.ongoing && h('span', { class: 'tag' }, 'now')),
-      figure('Gap before', term.gapMillis == null ? unknown() : duration(term.gapMillis)),
-      longCell('Cause', term.cause))), CHANGES_SHOWN, 'older');
+  return folded(
+    'Changes of master',
+    ['#Epoch', 'Master', 'From', '#Lasted', '#Gap before', 'Cause'],
+    [...terms]
+      .reverse()
+      .map(term =>
+        h(
+          'tr',
+          { 'data-key': `epoch-${term.epoch}` },
+          h('th', { scope: 'row', class: 'figure', 'data-label': 'Epoch' }, String(term.epoch)),
+          cell('Master', term.node),
+          cell('From', moment(term.begin, now)),
+          figure('Lasted', duration(term.end - term.begin), term.ongoing && h('span', { class: 'tag' }, 'now')),
+          figure('Gap before', term.gapMillis == null ? unknown() : duration(term.gapMillis)),
+          longCell('Cause', term.cause),
+        ),
+      ),
+    CHANGES_SHOWN,
+    'older',
+  );
 }
 
 /** A node without a web server announces its host without a port. */

@@ -4,7 +4,19 @@ import { charts, loadActivity } from './console.activity.js';
 import { read } from './console.actuator.js';
 import { h } from './console.dom.js';
 import { membersInBrief } from './console.nodes.js';
-import { cell, empty, figure, folded, link, longCell, meter, rowHeader, section, table, unknown } from './console.parts.js';
+import {
+  cell,
+  empty,
+  figure,
+  folded,
+  link,
+  longCell,
+  meter,
+  rowHeader,
+  section,
+  table,
+  unknown,
+} from './console.parts.js';
 import { failuresUrl, url } from './console.route.js';
 import { WAITING, countOf, unresolvedCount } from './console.tasks.js';
 import { duration, moment, number, rate, sum } from './console.text.js';
@@ -19,10 +31,13 @@ export const overviewView = {
   title: () => 'Overview',
   async load() {
     const durable = await read('/durable', { limit: 1 });
-    return { durable, activity: durable && await loadActivity() };
+    return { durable, activity: durable && (await loadActivity()) };
   },
   render: ({ report, now, age, data }) => [
-    section({ id: 'nodes', title: 'Nodes', half: true, tools: link(url('nodes'), 'Details') }, membersInBrief(report, now)),
+    section(
+      { id: 'nodes', title: 'Nodes', half: true, tools: link(url('nodes'), 'Details') },
+      membersInBrief(report, now),
+    ),
     masters(report, now),
     work(report, data ?? {}, now),
     running(report, age),
@@ -31,25 +46,47 @@ export const overviewView = {
 };
 
 function work(report, { durable, activity }, now) {
-  const tile = (href, value, text, isBad) => h('a', { href, 'data-key': text, class: isBad ? 'bad' : null }, h('b', null, value), text);
-  return section({ id: 'work', title: 'Work', note: 'of the whole cluster' },
-    h('div', { class: 'tiles' },
+  const tile = (href, value, text, isBad) =>
+    h('a', { href, 'data-key': text, class: isBad ? 'bad' : null }, h('b', null, value), text);
+  return section(
+    { id: 'work', title: 'Work', note: 'of the whole cluster' },
+    h(
+      'div',
+      { class: 'tiles' },
       tile(url('tasks'), rate(report.totals.perSecond), 'calls'),
       tile(url('nodes'), number(sum(report.members.map(node => node.inFlight ?? 0))), 'in flight'),
       durable && [
         tile(url('tasks', { state: WAITING }), countOf(durable, WAITING), 'stored and waiting'),
         tile(failuresUrl(), unresolvedCount(durable), 'unresolved failures', durable.failures.length > 0),
-      ]),
-    activity && charts(activity, now));
+      ],
+    ),
+    activity && charts(activity, now),
+  );
 }
 
 function masters(report, now) {
   const history = mastership(report, now);
-  return section({ id: 'mastership', title: 'Mastership', half: true, tools: link(url('nodes'), 'All changes') },
+  return section(
+    { id: 'mastership', title: 'Mastership', half: true, tools: link(url('nodes'), 'All changes') },
     timeline(history, report.members, undefined, now),
-    h('ol', { class: 'last-changes' }, history.terms.slice(-CHANGES_SHOWN).reverse().map(({ epoch, node, begin, gapMillis, cause }) =>
-      h('li', { 'data-key': epoch }, h('b', null, node), ` became master at ${moment(begin, now)}`,
-        gapMillis > 0 && `, after ${duration(gapMillis)} without a master`, h('small', null, cause)))));
+    h(
+      'ol',
+      { class: 'last-changes' },
+      history.terms
+        .slice(-CHANGES_SHOWN)
+        .reverse()
+        .map(({ epoch, node, begin, gapMillis, cause }) =>
+          h(
+            'li',
+            { 'data-key': epoch },
+            h('b', null, node),
+            ` became master at ${moment(begin, now)}`,
+            gapMillis > 0 && `, after ${duration(gapMillis)} without a master`,
+            h('small', null, cause),
+          ),
+        ),
+    ),
+  );
 }
 
 /** Returns the running tasks from the last heartbeats, longest first. */
@@ -61,50 +98,109 @@ function runningTasks(report) {
 
 function running(report, age) {
   const usual = new Map(report.tasks.map(task => [task.task, task.usualMillis ?? task.p50Millis]));
-  const rows = runningTasks(report).slice(0, RUNNING_SHOWN).map(({ task, taskId, node, runningMillis }) =>
-    h('tr', { 'data-key': `${node} ${taskId}` },
-      rowHeader(link(url('tasks', { task }), task), h('small', { class: 'id' }, taskId)),
-      cell('Node', node),
-      figure('For', duration(runningMillis + age)),
-      cell('Usual time', usual.get(task) ? comparedToUsual(runningMillis + age, usual.get(task)) : unknown('not known yet'))));
-  return section({ id: 'running', title: 'Running now', note: `the ${RUNNING_SHOWN} longest on all nodes, as of their last heartbeat`, half: true },
+  const rows = runningTasks(report)
+    .slice(0, RUNNING_SHOWN)
+    .map(({ task, taskId, node, runningMillis }) =>
+      h(
+        'tr',
+        { 'data-key': `${node} ${taskId}` },
+        rowHeader(link(url('tasks', { task }), task), h('small', { class: 'id' }, taskId)),
+        cell('Node', node),
+        figure('For', duration(runningMillis + age)),
+        cell(
+          'Usual time',
+          usual.get(task) ? comparedToUsual(runningMillis + age, usual.get(task)) : unknown('not known yet'),
+        ),
+      ),
+    );
+  return section(
+    {
+      id: 'running',
+      title: 'Running now',
+      note: `the ${RUNNING_SHOWN} longest on all nodes, as of their last heartbeat`,
+      half: true,
+    },
     h('div', { id: 'blocked' }, report.blocked.length > 0 && blocked(report.blocked, age)),
-    rows.length === 0 ? empty('No task is running.') : table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], rows));
+    rows.length === 0
+      ? empty('No task is running.')
+      : table('Running tasks', ['Task', 'Node', '#For', 'Usual time'], rows),
+  );
 }
 
 /** Renders the calls that are waiting for a node or for a free slot. That is normal in a fan-out, and the concerns show real problems. */
 function blocked(all, age) {
-  return folded('Waiting calls', ['Waiting for a node', '#Calls', '#For', 'Reason'], all.map(({ task, node, calls, longestMillis, reason }) =>
-    h('tr', { 'data-key': `${node} ${task}` },
-      rowHeader(task, h('small', null, `on ${node}`)),
-      figure('Calls', number(calls)),
-      figure('For', duration(longestMillis + age)),
-      longCell('Reason', reason))));
+  return folded(
+    'Waiting calls',
+    ['Waiting for a node', '#Calls', '#For', 'Reason'],
+    all.map(({ task, node, calls, longestMillis, reason }) =>
+      h(
+        'tr',
+        { 'data-key': `${node} ${task}` },
+        rowHeader(task, h('small', null, `on ${node}`)),
+        figure('Calls', number(calls)),
+        figure('For', duration(longestMillis + age)),
+        longCell('Reason', reason),
+      ),
+    ),
+  );
 }
 
 function comparedToUsual(elapsed, usual) {
   const times = elapsed / usual;
   const slow = times > SLOW;
-  return [meter(Math.min(1, times / SLOW), slow ? 'bad' : 'ok'),
-    h('small', { class: slow ? 'slow' : null }, times < 1 ? `usually ${duration(usual)}` : `${times < 10 ? times.toFixed(1) : number(Math.round(times))} × the usual ${duration(usual)}`)];
+  return [
+    meter(Math.min(1, times / SLOW), slow ? 'bad' : 'ok'),
+    h(
+      'small',
+      { class: slow ? 'slow' : null },
+      times < 1
+        ? `usually ${duration(usual)}`
+        : `${times < 10 ? times.toFixed(1) : number(Math.round(times))} × the usual ${duration(usual)}`,
+    ),
+  ];
 }
 
 function commandText({ by, kind, node, section: area, parameters = {}, why, result, count, message }) {
-  const filter = Object.entries(parameters).filter(([name]) => !['asOf', 'after'].includes(name)).map(entry => entry.join('='));
+  const filter = Object.entries(parameters)
+    .filter(([name]) => !['asOf', 'after'].includes(name))
+    .map(entry => entry.join('='));
   const subject = node ?? [area === 'durable' ? 'tasks' : area, ...filter].join(' ');
-  return `${by} requested ${kind.toLowerCase()} of ${subject}${why ? ` (${why})` : ''}: ${result.toLowerCase().replace('_', ' ')}`
-    + (typeof count === 'number' ? `, ${number(count)} changed` : '')
-    + (message && (result === 'REFUSED' || result === 'FAILED') ? `, ${message}` : '');
+  return (
+    `${by} requested ${kind.toLowerCase()} of ${subject}${why ? ` (${why})` : ''}: ${result.toLowerCase().replace('_', ' ')}` +
+    (typeof count === 'number' ? `, ${number(count)} changed` : '') +
+    (message && (result === 'REFUSED' || result === 'FAILED') ? `, ${message}` : '')
+  );
 }
 
 function events(report, now) {
   const commands = report.actions.map(action => ({ at: action.at, kind: 'COMMAND', text: commandText(action) }));
   const all = [...report.events, ...commands].sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
   const note = `seen by ${report.node.id} since its start at ${moment(report.node.since, now)}, and operator commands`;
-  return section({ id: 'events', title: 'Recent events', note, half: true },
-    h('div', { class: 'events', tabindex: 0, role: 'region', 'aria-label': 'Events, the newest first' },
-      all.length === 0 ? empty('Nothing has happened yet.') : h('ol', null, all.map(({ at, kind, node, text, count }) =>
-        h('li', { class: `event ${kind.toLowerCase()}`, 'data-key': `${at} ${node} ${text}` },
-          h('time', { datetime: at }, moment(at, now)),
-          h('span', null, node && [h('b', null, node), ' '], text, count > 1 && h('span', { class: 'tag' }, `${number(count)} times`)))))));
+  return section(
+    { id: 'events', title: 'Recent events', note, half: true },
+    h(
+      'div',
+      { class: 'events', tabindex: 0, role: 'region', 'aria-label': 'Events, the newest first' },
+      all.length === 0
+        ? empty('Nothing has happened yet.')
+        : h(
+            'ol',
+            null,
+            all.map(({ at, kind, node, text, count }) =>
+              h(
+                'li',
+                { class: `event ${kind.toLowerCase()}`, 'data-key': `${at} ${node} ${text}` },
+                h('time', { datetime: at }, moment(at, now)),
+                h(
+                  'span',
+                  null,
+                  node && [h('b', null, node), ' '],
+                  text,
+                  count > 1 && h('span', { class: 'tag' }, `${number(count)} times`),
+                ),
+              ),
+            ),
+          ),
+    ),
+  );
 }

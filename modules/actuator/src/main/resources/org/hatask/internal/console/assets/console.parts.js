@@ -7,9 +7,12 @@ const ROWS_SHOWN = 10;
 
 /** Renders a card. On a wide screen, two cards with `half` share a row. */
 export function section({ id, title, note, tools, half }, ...content) {
-  return h('section', { id, class: half ? 'half' : null, 'aria-labelledby': `${id}-title` },
+  return h(
+    'section',
+    { id, class: half ? 'half' : null, 'aria-labelledby': `${id}-title` },
     h('div', { class: 'head' }, h('h3', { id: `${id}-title` }, title), h('p', { id: `${id}-note` }, note), tools),
-    content);
+    content,
+  );
 }
 
 export function link(href, ...content) {
@@ -22,22 +25,37 @@ export function empty(...content) {
 
 /** Renders a table. A column whose name starts with # holds figures, and a column that is false is omitted. */
 export function table(caption, columns, rows) {
-  return h('table', { 'data-key': caption },
+  return h(
+    'table',
+    { 'data-key': caption },
     h('caption', null, caption),
-    h('thead', null, h('tr', null, columns.filter(Boolean).map(column => {
-      const isFigure = column.startsWith('#');
-      return h('th', { scope: 'col', class: isFigure ? 'figure' : null }, isFigure ? column.slice(1) : column);
-    }))),
-    h('tbody', null, rows));
+    h(
+      'thead',
+      null,
+      h(
+        'tr',
+        null,
+        columns.filter(Boolean).map(column => {
+          const isFigure = column.startsWith('#');
+          return h('th', { scope: 'col', class: isFigure ? 'figure' : null }, isFigure ? column.slice(1) : column);
+        }),
+      ),
+    ),
+    h('tbody', null, rows),
+  );
 }
 
 /** Renders a table whose rows beyond the first ones are collapsed. */
 export function folded(caption, columns, rows, most = ROWS_SHOWN, others = 'more') {
   return [
     table(caption, columns, rows.slice(0, most)),
-    rows.length > most && h('details', { 'data-key': `${caption}, ${others}` },
-      h('summary', null, `${number(rows.length - most)} ${others}`),
-      table(`${caption}, ${others}`, columns, rows.slice(most))),
+    rows.length > most &&
+      h(
+        'details',
+        { 'data-key': `${caption}, ${others}` },
+        h('summary', null, `${number(rows.length - most)} ${others}`),
+        table(`${caption}, ${others}`, columns, rows.slice(most)),
+      ),
   ];
 }
 
@@ -45,7 +63,10 @@ export function rowHeader(...content) {
   return h('th', { scope: 'row' }, content);
 }
 
-const cellOf = kind => (label, ...content) => h('td', { 'data-label': label, class: kind }, h('div', null, content));
+const cellOf =
+  kind =>
+  (label, ...content) =>
+    h('td', { 'data-label': label, class: kind }, h('div', null, content));
 
 export const cell = cellOf(null);
 export const figure = cellOf('figure');
@@ -54,21 +75,42 @@ export const longCell = cellOf('long');
 
 /** Renders pairs of a label and a value. Pairs without a value are omitted. */
 export function facts(pairs) {
-  return h('dl', { class: 'facts' }, Object.entries(pairs).filter(([, value]) => value).map(([label, value]) =>
-    h('div', { 'data-key': label }, h('dt', null, label), h('dd', null, value))));
+  return h(
+    'dl',
+    { class: 'facts' },
+    Object.entries(pairs)
+      .filter(([, value]) => value)
+      .map(([label, value]) => h('div', { 'data-key': label }, h('dt', null, label), h('dd', null, value))),
+  );
 }
 
 /** Renders links that select a filter. Each choice has a text, an href, an optional count, and whether it is current. */
 export function chips(label, choices) {
-  return h('div', { class: 'chips', role: 'group', 'aria-label': label, 'data-key': label }, choices.map(({ text, href, count, current }) =>
-    h('a', { href, 'data-key': `chip-${text}`, 'aria-current': current && 'true' }, text, count && h('b', null, count))));
+  return h(
+    'div',
+    { class: 'chips', role: 'group', 'aria-label': label, 'data-key': label },
+    choices.map(({ text, href, count, current }) =>
+      h(
+        'a',
+        { href, 'data-key': `chip-${text}`, 'aria-current': current && 'true' },
+        text,
+        count && h('b', null, count),
+      ),
+    ),
+  );
 }
 
 /** Renders the links to the first and the next page. `urlOf` returns the URL of the page after a position. */
 export function pages(after, next, urlOf, [first, further] = ['Newest', 'Older']) {
-  return Boolean(after || next) && h('p', { class: 'chips pages', 'data-key': 'pages' },
-    after && h('a', { href: urlOf(null), 'data-key': 'newest' }, first),
-    next && h('a', { href: urlOf(next), 'data-key': 'older' }, further));
+  return (
+    Boolean(after || next) &&
+    h(
+      'p',
+      { class: 'chips pages', 'data-key': 'pages' },
+      after && h('a', { href: urlOf(null), 'data-key': 'newest' }, first),
+      next && h('a', { href: urlOf(next), 'data-key': 'older' }, further),
+    )
+  );
 }
 
 export function unknown(text = '–') {
@@ -87,7 +129,16 @@ export function badge(tone, text) {
   return h('span', { class: `badge ${tone}` }, text);
 }
 
-const TONES = { SUCCEEDED: 'ok', FAILED: 'bad', PARKED: 'bad', LOST: 'bad', TIMED_OUT: 'bad', RETRY_WAIT: 'warn', INTERRUPTED: 'warn', RUNNING: 'info' };
+const TONES = {
+  SUCCEEDED: 'ok',
+  FAILED: 'bad',
+  PARKED: 'bad',
+  LOST: 'bad',
+  TIMED_OUT: 'bad',
+  RETRY_WAIT: 'warn',
+  INTERRUPTED: 'warn',
+  RUNNING: 'info',
+};
 
 /** Returns the style for the state of a task or the outcome of an attempt. */
 export function toneOf(state) {
@@ -99,9 +150,12 @@ export function stateBadge(state) {
 }
 
 export function meter(part, tone) {
-  return s('svg', { class: `meter ${tone}`, width: 72, height: 6, 'aria-hidden': 'true' },
+  return s(
+    'svg',
+    { class: `meter ${tone}`, width: 72, height: 6, 'aria-hidden': 'true' },
     s('rect', { class: 'track', width: 72, height: 6, rx: 3 }),
-    s('rect', { class: 'fill', width: (72 * Math.max(0, Math.min(1, part))).toFixed(1), height: 6, rx: 3 }));
+    s('rect', { class: 'fill', width: (72 * Math.max(0, Math.min(1, part))).toFixed(1), height: 6, rx: 3 }),
+  );
 }
 
 export function percent(part) {

@@ -3,7 +3,24 @@
 import { read } from './console.actuator.js';
 import { actionCell, command, commandsColumn } from './console.commands.js';
 import { h, s } from './console.dom.js';
-import { badge, cell, chips, empty, facts, failed, figure, link, longCell, pages, rowHeader, section, stateBadge, table, toneOf, unknown } from './console.parts.js';
+import {
+  badge,
+  cell,
+  chips,
+  empty,
+  facts,
+  failed,
+  figure,
+  link,
+  longCell,
+  pages,
+  rowHeader,
+  section,
+  stateBadge,
+  table,
+  toneOf,
+  unknown,
+} from './console.parts.js';
 import { batchUrl, failuresUrl, scheduleUrl, url } from './console.route.js';
 import { attempts, failure } from './console.task.js';
 import { calendarPeriod, duration, fullMoment, isoMillis, moment, number, plural, since } from './console.text.js';
@@ -27,15 +44,28 @@ export const scheduleView = {
     const isNamePaused = detail?.schedule.paused && (await read('/schedules', { limit: 1 })).pausedTasks.includes(name);
     return detail && { ...detail, isNamePaused };
   },
-  tools: ({ data, params }) => (data && isDropped(data.schedule) ? Boolean(data.schedule.failedAt) && dismissCommand(data.schedule)
-    : data ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused), furtherCommands(data.schedule)]
-    : data === null && !params.id && dismissCommand({ task: params.task })),
+  tools: ({ data, params }) =>
+    data && isDropped(data.schedule)
+      ? Boolean(data.schedule.failedAt) && dismissCommand(data.schedule)
+      : data
+        ? [retryCommand(data), mainCommands(data.schedule, data.isNamePaused), furtherCommands(data.schedule)]
+        : data === null && !params.id && dismissCommand({ task: params.task }),
   render({ data, params, now }) {
     if (data === null) {
-      return empty('This schedule is not stored. If it was removed, retry its ', link(failuresUrl(params.task), 'failed runs'),
-        '. If the nodes run it without the task store, the log has its errors.');
+      return empty(
+        'This schedule is not stored. If it was removed, retry its ',
+        link(failuresUrl(params.task), 'failed runs'),
+        '. If the nodes run it without the task store, the log has its errors.',
+      );
     }
-    return data && [details(data, now), runs(data.schedule, now), data.record && failure(data.record), data.record && attempts(data.record, now)];
+    return (
+      data && [
+        details(data, now),
+        runs(data.schedule, now),
+        data.record && failure(data.record),
+        data.record && attempts(data.record, now),
+      ]
+    );
   },
 };
 
@@ -50,38 +80,70 @@ function isDropped({ id, ended }) {
 
 /** Renders a link to each schedule. */
 export function scheduleChips(schedules) {
-  return chips('Schedules', schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })));
+  return chips(
+    'Schedules',
+    schedules.map(schedule => ({ text: nameOf(schedule), href: scheduleUrl(schedule.task, schedule.id) })),
+  );
 }
 
 function list({ schedules, pausedTasks, next: nextPage }, { task: name, state, q, after }, now) {
-  const rows = schedules.map(schedule => h('tr', { 'data-key': nameOf(schedule) },
-    rowHeader(link(scheduleUrl(schedule.task, schedule.id), nameOf(schedule)), h('small', null, timings(schedule))),
-    cell('Next', next(schedule, now)),
-    cell('Last run', lastRun(schedule, now)),
-    figure('Runs', totals(schedule, now)),
-    longCell('Recent runs', schedule.recentRuns.length > 0 ? strip(runsOf(schedule, now), now, 11, 24) : unknown(),
-      schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error)),
-    actionCell(isDropped(schedule) ? [] : mainCommands(schedule, pausedTasks.includes(schedule.task)))));
+  const rows = schedules.map(schedule =>
+    h(
+      'tr',
+      { 'data-key': nameOf(schedule) },
+      rowHeader(link(scheduleUrl(schedule.task, schedule.id), nameOf(schedule)), h('small', null, timings(schedule))),
+      cell('Next', next(schedule, now)),
+      cell('Last run', lastRun(schedule, now)),
+      figure('Runs', totals(schedule, now)),
+      longCell(
+        'Recent runs',
+        schedule.recentRuns.length > 0 ? strip(runsOf(schedule, now), now, 11, 24) : unknown(),
+        schedule.last?.error && h('small', { class: 'failed' }, schedule.last.error),
+      ),
+      actionCell(isDropped(schedule) ? [] : mainCommands(schedule, pausedTasks.includes(schedule.task))),
+    ),
+  );
   const filters = chips('Filter', [
     { text: 'All', href: url('schedules', { task: name, q }), current: !state },
     { text: 'Failed', href: url('schedules', { task: name, q, state: 'failed' }), current: Boolean(state) },
   ]);
-  const none = after ? 'There are no further schedules.' : name || state || q ? 'No schedule matches.'
-    : 'No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.';
-  return section({ id: 'schedules', title: name ? `Schedules of ${name}` : 'All schedules', note: q && `whose name or id contains ${q}`, tools: filters },
-    rows.length === 0 ? empty(none) : table('Schedules', ['Schedule', 'Next', 'Last run', '#Runs', 'Recent runs', commandsColumn], rows),
-    pages(after, nextPage, position => url('schedules', { task: name, state, q, after: position }), ['First', 'Next']));
+  const none = after
+    ? 'There are no further schedules.'
+    : name || state || q
+      ? 'No schedule matches.'
+      : 'No schedule is stored. Put @Scheduled and @HaTask on a method, or create a schedule with HaSchedules.';
+  return section(
+    {
+      id: 'schedules',
+      title: name ? `Schedules of ${name}` : 'All schedules',
+      note: q && `whose name or id contains ${q}`,
+      tools: filters,
+    },
+    rows.length === 0
+      ? empty(none)
+      : table('Schedules', ['Schedule', 'Next', 'Last run', '#Runs', 'Recent runs', commandsColumn], rows),
+    pages(after, nextPage, position => url('schedules', { task: name, state, q, after: position }), ['First', 'Next']),
+  );
 }
 
 /** Returns the recent runs, the newest first. A run that has started a batch lasts as long as the batch, and has the batch's outcome. */
 function runsOf({ recentRuns, batches = {}, startsBatch }, now) {
   return recentRuns.map((run, i) => {
     const batch = run.outcome === 'SUCCEEDED' && batches[i];
-    const { tone, outcome } = batch ? outcomeOf(batch)
-      : run.outcome === 'SUCCEEDED' && startsBatch ? { tone: 'unknown', outcome: 'BATCH UNKNOWN' } : { tone: toneOf(run.outcome), outcome: run.outcome };
+    const { tone, outcome } = batch
+      ? outcomeOf(batch)
+      : run.outcome === 'SUCCEEDED' && startsBatch
+        ? { tone: 'unknown', outcome: 'BATCH UNKNOWN' }
+        : { tone: toneOf(run.outcome), outcome: run.outcome };
     const { endedAt } = batch || run;
     const millis = (endedAt ? Date.parse(endedAt) : now) - Date.parse(run.startedAt);
-    return { ...run, outcome, batch, millis: Math.max(0, millis), tone: tone === 'ok' && run.attempts > 1 ? 'warn' : tone };
+    return {
+      ...run,
+      outcome,
+      batch,
+      millis: Math.max(0, millis),
+      tone: tone === 'ok' && run.attempts > 1 ? 'warn' : tone,
+    };
   });
 }
 
@@ -98,8 +160,15 @@ function outcomeOf({ state, failed: failures, cancelled, endedAt }) {
 function runs(schedule, now) {
   const recentRuns = runsOf(schedule, now);
   const longest = Math.max(...recentRuns.map(run => run.millis));
-  return section({ id: 'runs', title: 'Recent runs', half: true, note: recentRuns.length > 0 && `The oldest first. The highest bar is ${duration(longest)}` },
-    recentRuns.length === 0 ? empty('No run has finished yet.') : strip(recentRuns, now, 28, 120));
+  return section(
+    {
+      id: 'runs',
+      title: 'Recent runs',
+      half: true,
+      note: recentRuns.length > 0 && `The oldest first. The highest bar is ${duration(longest)}`,
+    },
+    recentRuns.length === 0 ? empty('No run has finished yet.') : strip(recentRuns, now, 28, 120),
+  );
 }
 
 /** Draws a bar for each run, the oldest first. The height is the duration. */
@@ -108,38 +177,70 @@ function strip(newestFirst, now, step, height) {
   const failures = newestFirst.filter(run => run.tone === 'bad').length;
   const label = `${plural(newestFirst.length, 'run', 'runs')}, ${number(failures)} failed, the longest took ${duration(longest)}`;
   const markSize = Math.min(step, 20);
-  return s('svg', { class: 'strip', width: RUNS * step, viewBox: `0 0 ${RUNS * step} ${height + markSize + 3}`, role: 'img', 'aria-label': label },
+  return s(
+    'svg',
+    {
+      class: 'strip',
+      width: RUNS * step,
+      viewBox: `0 0 ${RUNS * step} ${height + markSize + 3}`,
+      role: 'img',
+      'aria-label': label,
+    },
     [...newestFirst].reverse().map((run, i) => {
-      const size = Math.max(2, run.millis / longest * height);
+      const size = Math.max(2, (run.millis / longest) * height);
       const effort = duration(run.millis) + (run.attempts > 1 ? ` and ${number(run.attempts)} attempts` : '');
-      return s('g', { class: run.tone },
-        s('title', null, `${run.outcome} at ${moment(run.startedAt, now)} on ${run.node} after ${effort}${run.error ? `: ${run.error}` : ''}`),
+      return s(
+        'g',
+        { class: run.tone },
+        s(
+          'title',
+          null,
+          `${run.outcome} at ${moment(run.startedAt, now)} on ${run.node} after ${effort}${run.error ? `: ${run.error}` : ''}`,
+        ),
         s('rect', { x: (i + 0.1) * step, y: height - size, width: 0.8 * step, height: size, rx: 1.5 }),
-        s('text', { x: (i + 0.5) * step, y: height + markSize, 'font-size': markSize }, MARKS[run.tone]));
-    }));
+        s('text', { x: (i + 0.5) * step, y: height + markSize, 'font-size': markSize }, MARKS[run.tone]),
+      );
+    }),
+  );
 }
 
 function details({ schedule, record }, now) {
-  return section({ id: 'details', title: 'Details', half: true }, facts({
-    When: timings(schedule),
-    Next: next(schedule, now),
-    'Last run': lastRun(schedule, now),
-    Runs: totals(schedule, now),
-    'Misfire policy': schedule.misfire,
-    Progress: record?.task.progress,
-    'Started batch': record?.startedBatchId && link(batchUrl(record.startedBatchId), record.startedBatchId),
-    'This name': [link(url('tasks', { task: schedule.task }), 'Last hour and tasks'), ' · ', link(url('schedules', { task: schedule.task }), 'Schedules'),
-      ' · ', link(failuresUrl(schedule.task), 'Failures')],
-  }));
+  return section(
+    { id: 'details', title: 'Details', half: true },
+    facts({
+      When: timings(schedule),
+      Next: next(schedule, now),
+      'Last run': lastRun(schedule, now),
+      Runs: totals(schedule, now),
+      'Misfire policy': schedule.misfire,
+      Progress: record?.task.progress,
+      'Started batch': record?.startedBatchId && link(batchUrl(record.startedBatchId), record.startedBatchId),
+      'This name': [
+        link(url('tasks', { task: schedule.task }), 'Last hour and tasks'),
+        ' · ',
+        link(url('schedules', { task: schedule.task }), 'Schedules'),
+        ' · ',
+        link(failuresUrl(schedule.task), 'Failures'),
+      ],
+    }),
+  );
 }
 
 function timings({ timings: effective, declared }) {
-  return effective.map(timing).join(', ') + (declared ? ` (overridden; the application declares ${declared.map(timing).join(', ')})` : '');
+  return (
+    effective.map(timing).join(', ') +
+    (declared ? ` (overridden; the application declares ${declared.map(timing).join(', ')})` : '')
+  );
 }
 
 function timing({ cron, zone, rate, delay, period, first, start, end }) {
-  const repetition = cron ? `${cron}${zone ? ` ${zone}` : ''}` : period ? `every ${calendarPeriod(period)} in ${zone === 'Z' ? 'UTC' : zone}`
-    : rate ? `every ${duration(isoMillis(rate))}` : `${duration(isoMillis(delay))} after each run`;
+  const repetition = cron
+    ? `${cron}${zone ? ` ${zone}` : ''}`
+    : period
+      ? `every ${calendarPeriod(period)} in ${zone === 'Z' ? 'UTC' : zone}`
+      : rate
+        ? `every ${duration(isoMillis(rate))}`
+        : `${duration(isoMillis(delay))} after each run`;
   const origin = first && first !== start ? `, counted from ${fullMoment(first)},` : '';
   return repetition + origin + (start ? ` from ${fullMoment(start)}` : '') + (end ? ` until ${fullMoment(end)}` : '');
 }
@@ -149,41 +250,80 @@ function next({ id, paused, ended, state, dueAt, batches = {} }, now) {
     return [badge('quiet', 'ENDED'), !id && h('small', null, 'no running node declares it')];
   }
   const waits = Object.values(batches).some(batch => !batch.endedAt);
-  return paused ? badge('warn', 'PAUSED') : state !== 'PENDING' ? stateBadge(state) : !dueAt ? unknown('never')
-    : [moment(dueAt, now), h('small', null, waits ? 'not before the batch has finished' : Date.parse(dueAt) > now ? `in ${since(now, dueAt)}` : 'due')];
+  return paused
+    ? badge('warn', 'PAUSED')
+    : state !== 'PENDING'
+      ? stateBadge(state)
+      : !dueAt
+        ? unknown('never')
+        : [
+            moment(dueAt, now),
+            h(
+              'small',
+              null,
+              waits ? 'not before the batch has finished' : Date.parse(dueAt) > now ? `in ${since(now, dueAt)}` : 'due',
+            ),
+          ];
 }
 
 function lastRun(schedule, now) {
   const { last } = schedule;
   const [run] = runsOf(schedule, now);
   if (run?.batch && last.outcome === 'SUCCEEDED') {
-    return [badge(run.tone, run.outcome), h('small', null, link(batchUrl(run.batch.id), `${moment(run.startedAt, now)}, ${duration(run.millis)}`))];
+    return [
+      badge(run.tone, run.outcome),
+      h('small', null, link(batchUrl(run.batch.id), `${moment(run.startedAt, now)}, ${duration(run.millis)}`)),
+    ];
   }
   if (run?.tone === 'unknown' && last.outcome === 'SUCCEEDED') {
-    return [badge(run.tone, run.outcome), h('small', null, `${moment(run.startedAt, now)}, the batch is no longer stored`)];
+    return [
+      badge(run.tone, run.outcome),
+      h('small', null, `${moment(run.startedAt, now)}, the batch is no longer stored`),
+    ];
   }
-  return !last ? unknown('none yet') : [
-    stateBadge(last.outcome ?? 'RUNNING'),
-    h('small', null, `${moment(last.startedAt, now)} on ${last.node}, ${since(last.startedAt, last.endedAt ?? now)}`),
-  ];
+  return !last
+    ? unknown('none yet')
+    : [
+        stateBadge(last.outcome ?? 'RUNNING'),
+        h(
+          'small',
+          null,
+          `${moment(last.startedAt, now)} on ${last.node}, ${since(last.startedAt, last.endedAt ?? now)}`,
+        ),
+      ];
 }
 
 function totals({ totals: { runs: all, failed: failures, missed, missedFrom } }, now) {
-  return [number(all),
+  return [
+    number(all),
     failures > 0 && h('small', null, failed(`${number(failures)} failed`)),
-    missed > 0 && h('small', null, failed(`${number(missed)} missed, last from ${moment(missedFrom, now)}`))];
+    missed > 0 && h('small', null, failed(`${number(missed)} missed, last from ${moment(missedFrom, now)}`)),
+  ];
 }
 
 function scheduleCommand(schedule, options) {
   const { task, id } = schedule;
-  return command({ subject: nameOf(schedule), path: '/schedules', ...options, body: ({ text }) => ({ task, id, ...options.body?.(text) }) });
+  return command({
+    subject: nameOf(schedule),
+    path: '/schedules',
+    ...options,
+    body: ({ text }) => ({ task, id, ...options.body?.(text) }),
+  });
 }
 
 function retryCommand({ schedule, failedTaskId: id }) {
-  return Boolean(id) && command({
-    verb: 'Retry', subject: `the failed run of ${nameOf(schedule)}`, detail: `Task ${id}`, path: '/durable', body: () => ({ id }),
-    effect: 'The run is repeated for its scheduled time, with all its attempts. It keeps its checkpoint and skips its finished steps.',
-  });
+  return (
+    Boolean(id) &&
+    command({
+      verb: 'Retry',
+      subject: `the failed run of ${nameOf(schedule)}`,
+      detail: `Task ${id}`,
+      path: '/durable',
+      body: () => ({ id }),
+      effect:
+        'The run is repeated for its scheduled time, with all its attempts. It keeps its checkpoint and skips its finished steps.',
+    })
+  );
 }
 
 /** If the whole name is paused, that pause must end first. */
@@ -191,31 +331,58 @@ function mainCommands(schedule, isNamePaused) {
   const scope = isNamePaused ? ` This applies to all schedules and durable tasks of the name ${schedule.task}.` : '';
   return [
     // Runs do not overlap.
-    schedule.state !== 'RUNNING' && scheduleCommand(schedule, {
-      verb: 'Run', label: 'Run now', effect: 'The task runs now, in addition to its scheduled times. To repeat a failed run, use Retry on the page of the schedule instead.',
-      input: 'For a past time, such as 2026-03-01T02:00:00Z (optional)', body: scheduledTime => ({ scheduledTime }),
-    }),
+    schedule.state !== 'RUNNING' &&
+      scheduleCommand(schedule, {
+        verb: 'Run',
+        label: 'Run now',
+        effect:
+          'The task runs now, in addition to its scheduled times. To repeat a failed run, use Retry on the page of the schedule instead.',
+        input: 'For a past time, such as 2026-03-01T02:00:00Z (optional)',
+        body: scheduledTime => ({ scheduledTime }),
+      }),
     schedule.paused
-      ? scheduleCommand(isNamePaused ? { task: schedule.task } : schedule,
-        { verb: 'Resume', path: isNamePaused ? '/durable' : '/schedules', effect: `The schedule continues. Missed runs follow the misfire policy of the task.${scope}` })
-      : scheduleCommand(schedule, { verb: 'Pause', effect: 'No scheduled run starts until the schedule is resumed. A run that has started finishes, and Run now still works.' }),
+      ? scheduleCommand(isNamePaused ? { task: schedule.task } : schedule, {
+          verb: 'Resume',
+          path: isNamePaused ? '/durable' : '/schedules',
+          effect: `The schedule continues. Missed runs follow the misfire policy of the task.${scope}`,
+        })
+      : scheduleCommand(schedule, {
+          verb: 'Pause',
+          effect:
+            'No scheduled run starts until the schedule is resumed. A run that has started finishes, and Run now still works.',
+        }),
   ];
 }
 
 function furtherCommands(schedule) {
   return [
     scheduleCommand(schedule, {
-      verb: 'Change', effect: 'This cron expression overrides the declared timing in the whole cluster. A declared start and end still apply.',
-      input: 'Second, minute, hour, day, month, weekday', body: cron => ({ cron }),
+      verb: 'Change',
+      effect:
+        'This cron expression overrides the declared timing in the whole cluster. A declared start and end still apply.',
+      input: 'Second, minute, hour, day, month, weekday',
+      body: cron => ({ cron }),
     }),
-    schedule.declared && scheduleCommand(schedule, { verb: 'Restore', effect: 'The schedule uses the timing that the application declares.' }),
-    schedule.state !== 'PENDING' && scheduleCommand(schedule,
-      { verb: 'Cancel', label: 'Cancel the run', subject: `the current run of ${nameOf(schedule)}`, effect: 'A running attempt is asked to stop. The schedule continues with its next time.' }),
+    schedule.declared &&
+      scheduleCommand(schedule, {
+        verb: 'Restore',
+        effect: 'The schedule uses the timing that the application declares.',
+      }),
+    schedule.state !== 'PENDING' &&
+      scheduleCommand(schedule, {
+        verb: 'Cancel',
+        label: 'Cancel the run',
+        subject: `the current run of ${nameOf(schedule)}`,
+        effect: 'A running attempt is asked to stop. The schedule continues with its next time.',
+      }),
     schedule.failedAt && dismissCommand(schedule),
   ];
 }
 
 function dismissCommand(schedule) {
   const scope = schedule.id ? '' : ` This applies to all schedules of the name ${schedule.task}.`;
-  return scheduleCommand(schedule, { verb: 'Dismiss', effect: `The status stops reporting the failed run. The run is not repeated.${scope}` });
+  return scheduleCommand(schedule, {
+    verb: 'Dismiss',
+    effect: `The status stops reporting the failed run. The run is not repeated.${scope}`,
+  });
 }

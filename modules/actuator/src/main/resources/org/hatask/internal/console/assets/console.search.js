@@ -16,59 +16,118 @@ const PAGE = 20;
 const MAX_LENGTH = 200;
 /** Long, because each search for a text reads up to 8 MB from the task store. */
 const INTERVAL = 15_000;
-const STATES = [['All', undefined], ['Waiting', WAITING], ['Failed', FAILED]];
+const STATES = [
+  ['All', undefined],
+  ['Waiting', WAITING],
+  ['Failed', FAILED],
+];
 /** Web servers refuse some other texts as a segment of a path. */
 const PATH_SEGMENT = /^\w[\w-]{0,99}$/;
 
 export const searchView = {
   title: ({ q = '', task }) => `Search for ${q}${task ? ` in ${task}` : ''}`,
   parent: ({ task }) => ({ href: url('tasks', { task }), text: task || 'Tasks' }),
-  tools: ({ params: { q, task, state } }) => Boolean(task) && link(url('tasks/search', { q, state }), 'Search all names'),
+  tools: ({ params: { q, task, state } }) =>
+    Boolean(task) && link(url('tasks/search', { q, state }), 'Search all names'),
   interval: showsValues ? INTERVAL : undefined,
-  load: async ({ q, task, state, after }) => !q ? {} : {
-    byId: await read('/durable', { id: q }),
-    byKey: q.length <= MAX_LENGTH && await read('/durable', { key: q, task, limit: PAGE }),
-    byText: q.length <= MAX_LENGTH && showsValues && await read('/durable', { search: q, task, state, after, limit: PAGE }),
-    scheduled: await read('/schedules', { search: q, task, limit: PAGE }),
-    batch: PATH_SEGMENT.test(q) && await read(`/batches/${q}`),
-  },
+  load: async ({ q, task, state, after }) =>
+    !q
+      ? {}
+      : {
+          byId: await read('/durable', { id: q }),
+          byKey: q.length <= MAX_LENGTH && (await read('/durable', { key: q, task, limit: PAGE })),
+          byText:
+            q.length <= MAX_LENGTH &&
+            showsValues &&
+            (await read('/durable', { search: q, task, state, after, limit: PAGE })),
+          scheduled: await read('/schedules', { search: q, task, limit: PAGE }),
+          batch: PATH_SEGMENT.test(q) && (await read(`/batches/${q}`)),
+        },
   render: ({ report, params, data, now }) => data && results(report, params, data, now),
 };
 
 function results(report, params, { byId, byKey, byText, scheduled, batch }, now) {
   const text = params.q ?? '';
   const names = [...new Set([...report.tasks.map(task => task.task), ...Object.keys(byId?.byTask ?? {})])]
-    .filter(name => name.toLowerCase().includes(text.toLowerCase())).sort();
+    .filter(name => name.toLowerCase().includes(text.toLowerCase()))
+    .sort();
   const sections = [
     batch && section({ id: 'by-batch', title: 'Batch with this id' }, link(batchUrl(batch.batch.id), batch.batch.id)),
     byId?.tasks.length > 0 && section({ id: 'by-id', title: 'Task with this id' }, taskTable(byId.tasks, now)),
-    names.length > 0 && section({ id: 'by-name', title: 'Names' }, chips('Names', names.map(name => ({ text: name, href: url('tasks', { task: name }) })))),
-    scheduled?.schedules.length > 0 && section(
-      { id: 'by-schedule', title: 'Schedules', tools: link(url('schedules', { q: text, task: params.task }), 'All matching schedules') },
-      scheduleChips(scheduled.schedules)),
-    byKey?.tasks?.length > 0 && section(
-      { id: 'by-key', title: 'Tasks with this key', tools: link(url('tasks', { key: text, task: params.task, state: 'all' }), 'All tasks with this key') },
-      taskTable(byKey.tasks, now)),
+    names.length > 0 &&
+      section(
+        { id: 'by-name', title: 'Names' },
+        chips(
+          'Names',
+          names.map(name => ({ text: name, href: url('tasks', { task: name }) })),
+        ),
+      ),
+    scheduled?.schedules.length > 0 &&
+      section(
+        {
+          id: 'by-schedule',
+          title: 'Schedules',
+          tools: link(url('schedules', { q: text, task: params.task }), 'All matching schedules'),
+        },
+        scheduleChips(scheduled.schedules),
+      ),
+    byKey?.tasks?.length > 0 &&
+      section(
+        {
+          id: 'by-key',
+          title: 'Tasks with this key',
+          tools: link(url('tasks', { key: text, task: params.task, state: 'all' }), 'All tasks with this key'),
+        },
+        taskTable(byKey.tasks, now),
+      ),
     byText && textMatches(byText, params, now),
   ].filter(Boolean);
-  const notSearched = !showsValues ? 'The arguments and errors of tasks were not searched. To search them, set ha.console.show-values=true.'
-    : text.length > MAX_LENGTH && `The arguments and errors of tasks were not searched, because the text has more than ${MAX_LENGTH} characters.`;
+  const notSearched = !showsValues
+    ? 'The arguments and errors of tasks were not searched. To search them, set ha.console.show-values=true.'
+    : text.length > MAX_LENGTH &&
+      `The arguments and errors of tasks were not searched, because the text has more than ${MAX_LENGTH} characters.`;
   return [
-    sections.length > 0 ? sections : empty('Nothing matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.'),
+    sections.length > 0
+      ? sections
+      : empty(
+          'Nothing matches. Enter a complete id, a complete key or idempotency key, or a part of a name or of the id of a schedule.',
+        ),
     notSearched && empty(notSearched),
   ];
 }
 
 function textMatches({ tasks, searched, next }, { q, task, state, after }, now) {
-  const extent = `Searched ${plural(searched.tasks, 'task', 'tasks')}${after ? ' after the previous page' : ''}`
-    + (searched.oldest ? `, back to ${moment(searched.oldest, now)}.` : '.')
-    + (next ? ' Older tasks were not searched.' : ' There are no older tasks.')
-    + (searched.skipped > 0 ? ` The arguments of ${plural(searched.skipped, 'task', 'tasks')} were too large or unreadable.` : '');
-  const title = searched.field ? `Tasks with exactly this value in ${searched.field}` : 'Tasks with this text in their arguments or errors';
-  return section({ id: 'by-text', title, note: extent },
-    chips('Filter by state', STATES.map(([text, states]) => ({ text, href: url('tasks/search', { q, task, state: states }), current: states === state }))),
+  const extent =
+    `Searched ${plural(searched.tasks, 'task', 'tasks')}${after ? ' after the previous page' : ''}` +
+    (searched.oldest ? `, back to ${moment(searched.oldest, now)}.` : '.') +
+    (next ? ' Older tasks were not searched.' : ' There are no older tasks.') +
+    (searched.skipped > 0
+      ? ` The arguments of ${plural(searched.skipped, 'task', 'tasks')} were too large or unreadable.`
+      : '');
+  const title = searched.field
+    ? `Tasks with exactly this value in ${searched.field}`
+    : 'Tasks with this text in their arguments or errors';
+  return section(
+    { id: 'by-text', title, note: extent },
+    chips(
+      'Filter by state',
+      STATES.map(([text, states]) => ({
+        text,
+        href: url('tasks/search', { q, task, state: states }),
+        current: states === state,
+      })),
+    ),
     tasks.length > 0 ? taskTable(tasks, now) : empty('None of these tasks matches.'),
-    h('small', null, searched.field ? 'To find the whole text in arguments and errors, put it in double quotes.'
-      : 'To find the exact value of a parameter or field, enter its name too: orderId=14'),
-    pages(after, next, position => url('tasks/search', { q, task, state, after: position }), ['Newest', 'Search older tasks']));
+    h(
+      'small',
+      null,
+      searched.field
+        ? 'To find the whole text in arguments and errors, put it in double quotes.'
+        : 'To find the exact value of a parameter or field, enter its name too: orderId=14',
+    ),
+    pages(after, next, position => url('tasks/search', { q, task, state, after: position }), [
+      'Newest',
+      'Search older tasks',
+    ]),
+  );
 }

@@ -2,7 +2,14 @@
 
 const TIME = new Intl.DateTimeFormat('en-GB', { hour: '2-digit', minute: '2-digit', second: '2-digit' });
 const DAY = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' });
-const DATE = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', year: 'numeric', hour: '2-digit', minute: '2-digit', timeZoneName: 'short' });
+const DATE = new Intl.DateTimeFormat('en-GB', {
+  day: 'numeric',
+  month: 'short',
+  year: 'numeric',
+  hour: '2-digit',
+  minute: '2-digit',
+  timeZoneName: 'short',
+});
 const NUMBER = new Intl.NumberFormat('en-GB');
 const HALF_YEAR_MILLIS = 182 * 24 * 3_600_000;
 const MAX_INDENT = 12;
@@ -25,8 +32,11 @@ export function duration(millis) {
   const minutes = Math.floor(seconds / 60);
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
-  return days > 0 ? pair(days, 'd', hours % 24, 'h') : hours > 0 ? pair(hours, 'h', minutes % 60, 'min')
-    : pair(minutes, 'min', seconds % 60, 's');
+  return days > 0
+    ? pair(days, 'd', hours % 24, 'h')
+    : hours > 0
+      ? pair(hours, 'h', minutes % 60, 'min')
+      : pair(minutes, 'min', seconds % 60, 's');
 }
 
 function pair(large, unit, small, smallUnit) {
@@ -65,20 +75,34 @@ export function fullMoment(time) {
 /** Formats an ISO-8601 period such as P1Y6M. */
 export function calendarPeriod(text) {
   const units = { Y: 'year', M: 'month', D: 'day' };
-  return [...text.matchAll(/(\d+)([YMD])/g)].map(([, count, unit]) => plural(Number(count), units[unit], `${units[unit]}s`)).join(' ');
+  return [...text.matchAll(/(\d+)([YMD])/g)]
+    .map(([, count, unit]) => plural(Number(count), units[unit], `${units[unit]}s`))
+    .join(' ');
 }
 
 /** Indents one line of JSON. Does not parse the JSON, because the text may be cut off, and a number may be too large for JavaScript. */
 export function indented(json) {
   let depth = 0;
-  const newLine = change => `\n${'  '.repeat(Math.max(0, Math.min(depth += change, MAX_INDENT)))}`;
+  const newLine = change => `\n${'  '.repeat(Math.max(0, Math.min((depth += change), MAX_INDENT)))}`;
   return json.replace(/"(?:[^"\\]|\\.)*"?|\[]|\{}|[[\]{}]|, /g, token =>
-    (token === '[' || token === '{' ? token + newLine(1) : token === ']' || token === '}' ? newLine(-1) + token : token === ', ' ? `,${newLine(0)}` : token));
+    token === '[' || token === '{'
+      ? token + newLine(1)
+      : token === ']' || token === '}'
+        ? newLine(-1) + token
+        : token === ', '
+          ? `,${newLine(0)}`
+          : token,
+  );
 }
 
 export function rate(perSecond) {
-  return perSecond === 0 ? '0/s' : perSecond >= 100 ? `${Math.round(perSecond)}/s`
-    : perSecond >= 10 ? `${perSecond.toFixed(1)}/s` : `${perSecond.toFixed(2)}/s`;
+  return perSecond === 0
+    ? '0/s'
+    : perSecond >= 100
+      ? `${Math.round(perSecond)}/s`
+      : perSecond >= 10
+        ? `${perSecond.toFixed(1)}/s`
+        : `${perSecond.toFixed(2)}/s`;
 }
 
 export function megabytes(bytes) {

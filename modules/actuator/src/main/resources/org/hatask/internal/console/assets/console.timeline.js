@@ -51,8 +51,18 @@ export function mastership(report, now) {
  */
 export function timeline(history, members, span, now) {
   const width = $('timeline')?.clientWidth;
-  return h('div', { id: 'timeline', class: 'timeline' },
-    width > 0 && drawing(history, members.map(node => node.id), beginOf(span, history.terms, now), now, width));
+  return h(
+    'div',
+    { id: 'timeline', class: 'timeline' },
+    width > 0 &&
+      drawing(
+        history,
+        members.map(node => node.id),
+        beginOf(span, history.terms, now),
+        now,
+        width,
+      ),
+  );
 }
 
 /** Returns the first timestamp to show. */
@@ -71,7 +81,9 @@ function drawing({ terms, gaps, groups }, members, begin, now, width) {
   const left = Math.min(Math.max(0, ...lanes.map(node => node.length)) * LETTER + 16, LABEL, width / 4);
   const x = at => left + (width - left - 4) * Math.max(0, Math.min(1, (at - begin) / (now - begin)));
   const y = node => lanes.indexOf(node) * LANE;
-  return s('svg', { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': ariaLabel(terms, gaps, now) },
+  return s(
+    'svg',
+    { width, height, viewBox: `0 0 ${width} ${height}`, role: 'img', 'aria-label': ariaLabel(terms, gaps, now) },
     lanes.map(node => [
       s('line', { class: 'lane', x1: left, x2: width, y1: y(node) + LANE / 2, y2: y(node) + LANE / 2 }),
       s('text', { class: 'lane-name', x: 0, y: y(node) + LANE / 2 + 4 }, short(node, left)),
@@ -79,10 +91,21 @@ function drawing({ terms, gaps, groups }, members, begin, now, width) {
     ticks(begin, now, x, height, width),
     terms.filter(term => term.end >= begin).map(term => bar(term, x, y(term.node), now)),
     gaps.filter(gap => gap.end >= begin).map(gap => band(gap, x, height - AXIS)),
-    dots(groups, begin, x).filter(({ node }) => lanes.includes(node)).map(({ node, at, names, cause }) =>
-      s('circle', { class: 'got', cx: x(at), cy: y(node) + LANE - 5, r: names.length > 1 ? 5 : 3.5 },
-        s('title', null, `${node} became master of ${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${names.length - 10} more` : ''}`
-          + ` at ${moment(at, now)}: ${cause}`))));
+    dots(groups, begin, x)
+      .filter(({ node }) => lanes.includes(node))
+      .map(({ node, at, names, cause }) =>
+        s(
+          'circle',
+          { class: 'got', cx: x(at), cy: y(node) + LANE - 5, r: names.length > 1 ? 5 : 3.5 },
+          s(
+            'title',
+            null,
+            `${node} became master of ${names.slice(0, 10).join(', ')}${names.length > 10 ? ` and ${names.length - 10} more` : ''}` +
+              ` at ${moment(at, now)}: ${cause}`,
+          ),
+        ),
+      ),
+  );
 }
 
 /** Returns the latest group assignments as dots. Assignments at about the same time share a dot, so that hundreds fit. */
@@ -103,18 +126,28 @@ function dots(groups, begin, x) {
 function bar(term, x, y, now) {
   const from = x(term.begin);
   const wide = Math.max(2, x(term.end) - from);
-  return s('g', { class: `term${term.ongoing ? ' goes-on' : ''}` },
-    s('title', null, `${term.node}, epoch ${term.epoch}: from ${moment(term.begin, now)} for `
-      + `${duration(term.end - term.begin)}. ${term.cause}`),
+  return s(
+    'g',
+    { class: `term${term.ongoing ? ' goes-on' : ''}` },
+    s(
+      'title',
+      null,
+      `${term.node}, epoch ${term.epoch}: from ${moment(term.begin, now)} for ` +
+        `${duration(term.end - term.begin)}. ${term.cause}`,
+    ),
     s('rect', { x: from, y: y + 6, width: wide, height: LANE - 12, rx: Math.min(4, wide / 2) }),
-    wide > 34 && s('text', { x: from + 7, y: y + LANE / 2 + 4 }, String(term.epoch)));
+    wide > 34 && s('text', { x: from + 7, y: y + LANE / 2 + 4 }, String(term.epoch)),
+  );
 }
 
 function band(gap, x, height) {
   const wide = Math.max(NARROWEST_BAND, x(gap.end) - x(gap.begin));
-  return s('g', { class: 'gap' },
+  return s(
+    'g',
+    { class: 'gap' },
     s('title', null, `No master for ${duration(gap.end - gap.begin)}: ${gap.cause}`),
-    s('rect', { x: x(gap.end) - wide, y: 0, width: wide, height }));
+    s('rect', { x: x(gap.end) - wide, y: 0, width: wide, height }),
+  );
 }
 
 function ticks(begin, now, x, height, width) {
@@ -125,9 +158,14 @@ function ticks(begin, now, x, height, width) {
   for (let at = Math.ceil((begin - zone) / step) * step + zone; at < now; at += step) {
     // Skip a label that would overflow the right edge.
     if (x(at) < width - 44) {
-      all.push(s('g', { class: 'tick' },
-        s('line', { x1: x(at), x2: x(at), y1: 0, y2: height - AXIS + 4 }),
-        s('text', { x: x(at) + 4, y: height - 6 }, label(at, now, step))));
+      all.push(
+        s(
+          'g',
+          { class: 'tick' },
+          s('line', { x1: x(at), x2: x(at), y1: 0, y2: height - AXIS + 4 }),
+          s('text', { x: x(at) + 4, y: height - 6 }, label(at, now, step)),
+        ),
+      );
     }
   }
   return all;
@@ -146,6 +184,9 @@ function short(name, width) {
 function ariaLabel(terms, gaps, now) {
   const last = terms.at(-1);
   const open = gaps.find(gap => gap.ongoing);
-  return open ? `No master for ${duration(now - open.begin)}`
-    : last ? `${last.node} is master of epoch ${last.epoch}` : 'No master is known yet';
+  return open
+    ? `No master for ${duration(now - open.begin)}`
+    : last
+      ? `${last.node} is master of epoch ${last.epoch}`
+      : 'No master is known yet';
 }
