@@ -1,0 +1,120 @@
+package org.hatask.internal.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.hatask.internal.console.Shops.count;
+import static org.hatask.internal.console.Shops.startShop;
+
+import java.time.Duration;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.hatask.HaTasks;
+import org.hatask.TaskState;
+import org.hatask.internal.durable.TaskManager;
+import org.hatask.support.Proof;
+import org.junit.jupiter.api.Test;
+
+/** Tests the commands for all tasks that match the filter of the list. */
+@Proof
+class ConsoleBulkCommandsTest extends ConsoleFixture {
+
+    @Test
+    void thousandsOfTasksAreCountedAndCancelledInChunksAndLaterTasksAreLeftAlone() throws Exception {
+        HaTasks durable = startShop();
+        try {
+            nodes.bean("shop", TaskManager.class).commands().pause("mail.send");
+            IntStream.range(0, 2100)
+                    .forEach(order ->
+                            durable.prepare("mail.send", "customer", order).submit());
+            open("shop");
+            browser.goTo("#/tasks?task=mail.send");
+            browser.click(button("Cancel all matching tasks"));
+            browser.awaitText("#confirm-title", "Cancel 2,100 tasks?");
+            String later = durable.prepare("mail.send", "customer", 5).submit().id();
+            browser.execute("""
+                window.steps = [];
+                new MutationObserver(() => steps.push(document.querySelector('progress').value))
+                  .observe(document.querySelector('progress'), { attributeFilter: ['value'] })\
+                """);
+
+            browser.click("#confirm-yes");
+
+            browser.awaitText("#notice", "2,100 changed.");
+            assertThat(browser.evaluate("steps.some(part => part > 0 && part < 1)")
+                            .asBoolean())
+                    .isTrue();
+            assertThat(durable.list("mail.send", Set.of(TaskState.PENDING), 10))
+                    .extracting(task -> task.id())
+                    .containsExactly(later);
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void waitingTasksAreRunNowOneByOneAndByTheThousand() throws Exception {
+        HaTasks durable = startShop("ha.tasks[mail.send].retry.delay=1h", "ha.tasks[mail.send].retry.max-delay=1h");
+        try {
+            String one = durable.prepare("mail.send", "ann", 3).submit().id();
+            durable.prepare("mail.send", "bob", 3).submit();
+            durable.prepare("mail.send", "eve", 3).submit();
+            await().until(() -> count(durable, TaskState.RETRY_WAIT) == 3);
+            durable.prepare("mail.send", "joe", 5)
+                    .startAfter(Duration.ofDays(1))
+                    .submit();
+            open("shop");
+            browser.goTo("#/tasks?task=mail.send&state=PENDING,RETRY_WAIT");
+            browser.awaitText("#durable", "Run all delayed");
+            judgeFully("waiting");
+
+            browser.goTo("#/tasks/task?id=" + one);
+            browser.awaitText("#title", one);
+            confirm(button("Run now: mail.send"));
+            await().until(() -> count(durable, TaskState.FAILED) == 1);
+            browser.goTo("#/tasks?task=mail.send&state=PENDING,RETRY_WAIT");
+            browser.click(button("Run all retries"));
+            browser.awaitText("#confirm-title", "Run 2 tasks?");
+            browser.click("#confirm-yes");
+            browser.awaitText("#notice", "2 changed.");
+            await().until(() -> count(durable, TaskState.FAILED) == 3);
+
+            nodes.bean("shop", TaskManager.class).commands().pause("mail.send");
+            durable.submitAll(IntStream.range(0, 2099)
+                    .mapToObj(
+                            order -> durable.prepare("mail.send", "joe", order).startAfter(Duration.ofDays(1)))
+                    .toList());
+            browser.click(button("Run all delayed"));
+            browser.awaitText("#confirm-title", "Run 2,100 tasks?");
+            browser.click("#confirm-yes");
+            browser.awaitText("#notice", "2,100 changed.");
+            browser.awaitTrue("!document.querySelector('#durable tbody [data-action=run]')");
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+
+    @Test
+    void aCommandForAllMatchesStopsAfterTheCurrentChunk() throws Exception {
+        HaTasks durable = startShop();
+        try {
+            nodes.bean("shop", TaskManager.class).commands().pause("mail.send");
+            IntStream.range(0, 1100)
+                    .forEach(order ->
+                            durable.prepare("mail.send", "customer", order).submit());
+            open("shop");
+            browser.goTo("#/tasks?task=mail.send");
+            browser.click(button("Cancel all matching tasks"));
+            browser.awaitText("#confirm-title", "Cancel 1,100 tasks?");
+            // Press Stop as soon as the first chunk has returned.
+            browser.evaluate(
+                    "document.addEventListener('ha-command', () => document.getElementById('notice-button').click())");
+
+            browser.click("#confirm-yes");
+
+            browser.awaitText("#notice", "changed, and then stopped.");
+            assertThat(count(durable, TaskState.PENDING)).isBetween(100, 1000);
+        } finally {
+            nodes.stop("shop");
+        }
+    }
+}

@@ -1,0 +1,119 @@
+package org.hatask.internal.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.hatask.internal.cluster.Assignment;
+import org.hatask.internal.cluster.Assignment.Leader;
+import org.hatask.internal.cluster.Assignment.PartitionState;
+import org.hatask.internal.cluster.ClusterState;
+import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.node.ClusterParts;
+import org.hatask.support.Proof;
+import org.hatask.support.console.Axe;
+import org.junit.jupiter.api.Test;
+
+/** Tests the view of the nodes, groups and components, and its commands. */
+@Proof
+class ConsoleNodesTest extends DeskFixture {
+
+    @Test
+    void aNodeIsDrainedAndResumedWithTheKeyboardAfterConfirmation() throws Exception {
+        String worker = nodes.workerIds().get(0);
+        open("n1", "nodes");
+        awaitLevel("OK");
+
+        focus(button("Drain " + worker));
+        browser.press("Enter");
+        browser.awaitTrue("document.getElementById('confirm').open");
+        assertThat(browser.text("#confirm-title")).isEqualTo("Drain " + worker + "?");
+        assertThat(browser.text("#confirm-text")).contains("finishes its running tasks");
+        Axe.assertAccessible(browser, "confirmation");
+        picture("confirmation");
+        // The close event reaches the page some time after the dialog has closed.
+        browser.evaluate("document.getElementById('confirm').addEventListener('close', () => window.dismissed = true)");
+        browser.press("Escape");
+        browser.awaitTrue("window.dismissed");
+        assertThat(isDrained(worker)).isFalse();
+        // The focus returns to the previously focused element.
+        browser.press("Enter");
+        browser.awaitTrue("document.activeElement.matches('#confirm input')");
+        browser.type("new fans");
+        browser.press("Enter");
+
+        awaitConcern(worker + " was drained by anonymous: new fans");
+        assertThat(isDrained(worker)).isTrue();
+        browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
+        awaitLevel("OK"); // An operator requested the drain.
+        browser.awaitTrue("document.activeElement.ariaLabel === 'Resume " + worker + "'");
+        judge("drained");
+
+        browser.click(button("Resume " + worker));
+        browser.click("#confirm-yes");
+        browser.awaitTrue("document.getElementById('concerns').hidden");
+        assertThat(isDrained(worker)).isFalse();
+        show("overview");
+        browser.awaitText("#events", "anonymous requested drain of " + worker + " (new fans): done");
+    }
+
+    @Test
+    void aWorkerShowsWhereAComponentRuns() throws Exception {
+        nodes.makeMaster("n1");
+        open("n2", "nodes");
+
+        browser.awaitTrue("document.getElementById('components').innerText.includes('RUNNING')");
+        assertThat(browser.text("#components")).contains("feed", "n1", "epoch");
+    }
+
+    @Test
+    void groupMastersAreShownClearlyForFewAndForHundredsOfGroups() throws Exception {
+        awaitLeaders();
+        open("n2", "nodes");
+        for (String node : List.of("n1", "n2", "n3")) {
+            browser.awaitTrue("document.getElementById('groups').innerText.includes('" + node + " 4')");
+        }
+        assertThat(browser.text("#groups")).contains("accounts", "12 partitions", "imports");
+        assertThat(browser.text("#nodes")).contains("master of accounts (4)");
+
+        ClusterState cluster = nodes.bean("n2", ClusterParts.class).state();
+        Assignment few = cluster.view().assignment();
+        PartitionState accounts = few.groups().get("accounts").get(0);
+        Map<String, List<PartitionState>> many = IntStream.range(0, 200)
+                .boxed()
+                .collect(Collectors.toMap(
+                        i -> "feed-" + i, i -> i == 100 ? List.of(PartitionState.NONE) : List.of(accounts, accounts)));
+        cluster.setAssignment(few.with(many));
+        try {
+            browser.awaitTrue("document.getElementById('groups').innerText.includes('190 more')");
+            assertThat(browser.text("#groups tbody tr")).contains("feed-100", "NO MASTER");
+            judge("200-groups");
+        } finally {
+            cluster.setAssignment(few);
+        }
+    }
+
+    @Test
+    void aGroupIsGivenToAnotherNode() {
+        awaitLeaders();
+        ClusterState cluster = nodes.bean("n1", ClusterParts.class).state();
+        open("n1", "nodes");
+        browser.awaitTrue("document.querySelector('[data-key=\"group-imports\"] [data-action=promote]') !== null");
+
+        browser.click("[data-key=\"group-imports\"] [data-action=promote]");
+        String next = browser.evaluate("document.querySelector('#confirm-node select').value")
+                .asText();
+        assertThat(browser.text("#confirm-title")).isEqualTo("Promote a node for imports?");
+        browser.click("#confirm-yes");
+
+        browser.awaitTrue("document.getElementById('notice').dataset.kind === 'done'");
+        assertThat(cluster.view()
+                        .assignment()
+                        .state(new Partition("imports", 0))
+                        .master())
+                .extracting(Leader::nodeId)
+                .isEqualTo(next);
+    }
+}
