@@ -5,6 +5,11 @@ updates:
     schedule:
       interval: monthly
 
+  - package-ecosystem: npm
+    directory: /.ci/console
+    schedule:
+      interval: monthly
+
   - package-ecosystem: maven
     directory: /
     schedule:

@@ -46,7 +46,7 @@ jobs:
         with:
           distribution: temurin
           java-version: ${{ matrix.java }}
-      # .ci/install takes MySQL, Kubernetes and Docker Compose from conda-forge.
+      # .ci/install takes MySQL, Kubernetes, Docker Compose and Node.js from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
