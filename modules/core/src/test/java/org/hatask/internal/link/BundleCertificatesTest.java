@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.hatask.internal.execute.Outcome;
+import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.link.tcp.BundleTls;
 import org.hatask.internal.link.tcp.TcpConnector;
 import org.hatask.support.Extended;
