@@ -242,7 +242,8 @@ public class HaAutoConfiguration {
 
     @Bean
     ContextPause haContextPause(Engine engine) {
-        return new ContextPause(engine.executor(), engine.components(), engine.cluster().state());
+        return new ContextPause(
+                engine.executor(), engine.components(), engine.cluster().state());
     }
 
     /** Joins the cluster when the application starts, and leaves the cluster when the application stops. */

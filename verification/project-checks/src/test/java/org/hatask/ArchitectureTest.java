@@ -62,7 +62,9 @@ class ArchitectureTest {
                 Map.entry("masteronly", List.of("definition", "proxy", "execute")),
                 Map.entry("link", List.of("definition", "attempt", "execute")),
                 Map.entry("balance", List.of("definition", "attempt", "link")),
-                Map.entry("dispatch", List.of("definition", "context", "attempt", "execute", "health", "link", "balance")),
+                Map.entry(
+                        "dispatch",
+                        List.of("definition", "context", "attempt", "execute", "health", "link", "balance")),
                 Map.entry("intercept", List.of("definition", "proxy", "context", "attempt", "execute", "dispatch")),
                 Map.entry("lifecycle", List.of("definition", "attempt", "execute", "health", "link", "masteronly")));
         checkOrder(classes, mayUse);

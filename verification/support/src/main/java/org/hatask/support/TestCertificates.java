@@ -61,8 +61,7 @@ public final class TestCertificates {
         return issue(name, authority, subjects, "-validity", "365", "-ext", "eku=" + usage);
     }
 
-    private TestCertificates issue(String name, String authority, String subjects, String... more)
-            throws Exception {
+    private TestCertificates issue(String name, String authority, String subjects, String... more) throws Exception {
         List<String> options = new ArrayList<>(
                 List.of("-alias", name, "-dname", "CN=" + name, "-ext", "san=" + subjects, "-signer", authority));
         options.addAll(List.of(more));

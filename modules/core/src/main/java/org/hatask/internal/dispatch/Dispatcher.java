@@ -25,7 +25,6 @@ import org.hatask.Role;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskContext;
 import org.hatask.internal.attempt.Attempt;
-import org.hatask.internal.attempt.CallKeys;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskObserver;
 import org.hatask.internal.attempt.TaskObserver.CallObserver;

@@ -118,7 +118,8 @@ public record InProcessCacheWarning(
         }
         boolean isDefault = caching.getCacheResolver() instanceof AbstractCacheResolver resolver
                 && resolver.getCacheManager().equals(beans.getBean(manager));
-        return methods.flatMap(method -> Stream.ofNullable(source.getCacheOperations(method, method.getDeclaringClass())))
+        return methods.flatMap(
+                        method -> Stream.ofNullable(source.getCacheOperations(method, method.getDeclaringClass())))
                 .flatMap(Collection::stream)
                 .filter(kind::isInstance)
                 .filter(use -> use.getCacheManager().isEmpty()

@@ -231,7 +231,16 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         Supplier<NodeReport> report = () -> HealthReports.own(executor)
                 .withEpoch(cluster.election().mastership().heldEpoch());
         return new LinkTransport(
-                cluster.name(), this::self, keys, codec, receiver, report, settings.link(), connector, loads, idleSleep);
+                cluster.name(),
+                this::self,
+                keys,
+                codec,
+                receiver,
+                report,
+                settings.link(),
+                connector,
+                loads,
+                idleSleep);
     }
 
     /** Creates the built-in load balancer, which chooses among the instances of the supplier. */

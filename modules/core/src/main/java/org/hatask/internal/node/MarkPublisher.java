@@ -114,8 +114,8 @@ public final class MarkPublisher {
         watchdog.check(attempts.overruns(StuckTaskWatchdog.OVERDUE_AFTER), view);
         if (now - nextWorkCheckAt >= 0) {
             nextWorkCheckAt = now + WRITE_PAUSE.toNanos();
-            boolean connected = view.isJoined()
-                    && cluster.coordination().status().state() == Coordination.Connectivity.CONNECTED;
+            boolean connected =
+                    view.isJoined() && cluster.coordination().status().state() == Coordination.Connectivity.CONNECTED;
             rounds.update(view, connected, attempts.started(), now);
             ownWork = rounds.report(watchdog.state().tasks(), attempts.reportIgnoredStops(LONG_STOP));
         }

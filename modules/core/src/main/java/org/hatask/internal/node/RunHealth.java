@@ -8,7 +8,8 @@ import org.hatask.internal.health.MasterTaskWatch;
 import org.hatask.internal.health.Verdict;
 
 /** Passes the outcomes of this node's attempts to the parts that evaluate them. {@link MarkPublisher} reads these parts. Thread-safe. */
-record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter counter) implements TaskExecutor.RunListener {
+record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter counter)
+        implements TaskExecutor.RunListener {
 
     @Override
     public void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean isEvidence) {

@@ -50,7 +50,10 @@ class AttributeTableTest {
             new Row("+ + + - + - - - -", "role", Role.ALL),
             new Row("- - + + - - - + -", "group", "accounts"),
             new Row("+ + + + + + + + +", "requires", new String[] {"gpu"}),
-            new Row("+ + + + + + + + +", "retry", MergedAnnotation.of(Retry.class).synthesize()),
+            new Row(
+                    "+ + + + + + + + +",
+                    "retry",
+                    MergedAnnotation.of(Retry.class).synthesize()),
             new Row("+ + + + + + + + +", "timeout", "5s"),
             new Row("+ + + + + + + + +", "slowAfter", "5s"),
             new Row("+ + + + + + + + +", "onNodeLoss", NodeLoss.FAIL),
@@ -58,7 +61,10 @@ class AttributeTableTest {
             new Row("+ + + + - + + + +", "then", "close"),
             new Row("+ + + + - + + + +", "offRole", OffRole.REJECT),
             new Row("+ + - - - - - - +", "balance", Balance.LEAST_ACTIVE),
-            new Row("- - - - - - + + +", "limit", MergedAnnotation.of(Limit.class, Map.of("concurrency", 1)).synthesize()),
+            new Row(
+                    "- - - - - - + + +",
+                    "limit",
+                    MergedAnnotation.of(Limit.class, Map.of("concurrency", 1)).synthesize()),
             new Row("- - - - - - + + +", "priority", 5),
             new Row("- - - - - - + + +", "onFailure", "alert"),
             new Row("- - - - - - + + +", "retention", "1d"),
@@ -184,7 +190,8 @@ class AttributeTableTest {
         }
 
         assertThat(List.of(Composed.class, All.class, Durable.class, Implementation.class))
-                .allSatisfy(type -> assertThat(factory().definitions("desk", type)).hasSize(1));
+                .allSatisfy(
+                        type -> assertThat(factory().definitions("desk", type)).hasSize(1));
     }
 
     @Test

@@ -182,7 +182,8 @@ class TaskExecutorTest {
                 () -> false,
                 idleSleep,
                 MasterAdmission.MasterBeans.NONE,
-                (attempt, outcome, tookNanos, isEvidence) -> runListener.finished(attempt, outcome, tookNanos, isEvidence));
+                (attempt, outcome, tookNanos, isEvidence) ->
+                        runListener.finished(attempt, outcome, tookNanos, isEvidence));
     }
 
     @AfterEach

@@ -118,7 +118,9 @@ class BundleCertificatesTest {
             throws Exception {
         warmUp(bundle(certificate));
 
-        assertThat(output).containsOnlyOnce("A trial handshake with SSL bundle 'node'").contains(cause);
+        assertThat(output)
+                .containsOnlyOnce("A trial handshake with SSL bundle 'node'")
+                .contains(cause);
     }
 
     @Test

@@ -59,7 +59,8 @@ class CrashingTaskTest {
         @HaTask(delivery = Delivery.DURABLE)
         public void work(String name) throws InterruptedException {
             TaskContext.current().saveCheckpoint("always the same");
-            TaskContext.current().reportProgress("attempt " + TaskContext.current().attempt());
+            TaskContext.current()
+                    .reportProgress("attempt " + TaskContext.current().attempt());
             hold(name);
         }
 

@@ -129,7 +129,10 @@ class EncryptedTasksTest {
         HaTasks tasks = start(ENCRYPT);
         String longKey = SECRET.repeat(100);
         List<String> ids = Stream.of(SECRET, longKey, longKey + "2")
-                .map(key -> tasks.prepare("bank.close", key).startAfter(Duration.ofDays(1)).submit().id())
+                .map(key -> tasks.prepare("bank.close", key)
+                        .startAfter(Duration.ofDays(1))
+                        .submit()
+                        .id())
                 .toList();
 
         for (String key : List.of(SECRET, longKey)) {

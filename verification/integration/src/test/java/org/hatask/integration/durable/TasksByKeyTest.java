@@ -211,10 +211,12 @@ class TasksByKeyTest {
 
     @Test
     void theChildrenOfABatchAreCancelledAfterTheirReleaseAndStayWithTheirBatch() {
-        String batch = tasks.batch("shop.done", () -> Stream.of("ann", "ann", "bob")
-                .forEach(tenant -> tasks.prepare("shop.mail", tenant)
-                        .startAfter(Duration.ofHours(1))
-                        .submit()));
+        String batch = tasks.batch(
+                "shop.done",
+                () -> Stream.of("ann", "ann", "bob")
+                        .forEach(tenant -> tasks.prepare("shop.mail", tenant)
+                                .startAfter(Duration.ofHours(1))
+                                .submit()));
         assertThat(tasks.cancelByKey("shop.mail", "ann")).isEqualTo(result(0, 2, batch));
 
         testTasks.runDue();

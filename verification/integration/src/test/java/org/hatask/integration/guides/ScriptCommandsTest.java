@@ -35,7 +35,8 @@ class ScriptCommandsTest {
     private static final String OPTIONS = "-u \"$LOGIN\" -b \"$COOKIES\" -H \"$CSRF\"";
     private static final Pattern STATUS = Pattern.compile("status=(\\d+)");
 
-    private static final String IMPORTS = """
+    private static final String IMPORTS =
+            """
             import %s;
             import org.springframework.context.annotation.*;
             import org.springframework.security.authentication.ProviderManager;
@@ -110,8 +111,12 @@ class ScriptCommandsTest {
                     .findFirst()
                     .orElseThrow();
 
-            assertThat(statuses(recipe.replace(" -H \"$CSRF\"", ""))).singleElement().isIn(401, 403);
-            assertThat(statuses(recipe.replace(" -b \"$COOKIES\"", ""))).singleElement().isIn(401, 403);
+            assertThat(statuses(recipe.replace(" -H \"$CSRF\"", "")))
+                    .singleElement()
+                    .isIn(401, 403);
+            assertThat(statuses(recipe.replace(" -b \"$COOKIES\"", "")))
+                    .singleElement()
+                    .isIn(401, 403);
             assertThat(statuses(recipe)).containsExactly(200);
 
             List<String> commands = commandsOfOtherPages();
@@ -135,7 +140,8 @@ class ScriptCommandsTest {
     /** Runs a script, and returns the HTTP status of each response that the script prints. */
     private List<Integer> statuses(String script) throws IOException {
         Path file = Files.writeString(folder.resolve("script"), script);
-        String output = Programs.run(List.of("env", "CURL_HOME=" + folder, "LOGIN=operator:secret", "sh", file.toString()))
+        String output = Programs.run(
+                        List.of("env", "CURL_HOME=" + folder, "LOGIN=operator:secret", "sh", file.toString()))
                 .output();
         return STATUS.matcher(output)
                 .results()

@@ -117,7 +117,10 @@ class TenantRemovalTest {
         REPORTS.get("ann").complete(null);
         await().until(() -> !tasks.runNow(removal().id()) && removal().state() == TaskState.SUCCEEDED);
         assertThat(list("reports.daily", "ann")).isEmpty();
-        assertThat(list("files.import", "bob")).extracting(DurableTask::state).hasSize(3).containsOnly(TaskState.PENDING);
+        assertThat(list("files.import", "bob"))
+                .extracting(DurableTask::state)
+                .hasSize(3)
+                .containsOnly(TaskState.PENDING);
     }
 
     @Test
@@ -131,7 +134,8 @@ class TenantRemovalTest {
 
         assertThat(tasks.deleteByKey("files.import", "cleo")).isEqualTo(RemovalResult.of(0, 3000, Set.of()));
         assertThat(tasks.cancelByKey("files.import", "cleo")).isEqualTo(RemovalResult.of(3000, 0, Set.of()));
-        assertThat(tasks.listByKey("files.import", "cleo", Set.of(TaskState.SUCCEEDED), null, 1)).isEmpty();
+        assertThat(tasks.listByKey("files.import", "cleo", Set.of(TaskState.SUCCEEDED), null, 1))
+                .isEmpty();
         assertThat(tasks.deleteByKey("files.import", "cleo")).isEqualTo(RemovalResult.of(3000, 0, Set.of()));
 
         assertThat(tasks.deleteByKey("files.import", "dan")).isEqualTo(RemovalResult.of(0, 3000, Set.of()));

@@ -78,8 +78,10 @@ public final class Browser implements AutoCloseable {
         try {
             await().atMost(TIMEOUT)
                     .ignoreExceptions()
-                    .untilAsserted(() -> address.resolve("/status").toURL().openStream().close());
-            return new Browser(chromedriver, directory, address.toURL(), options(chromium, directory.resolve("profile")));
+                    .untilAsserted(() ->
+                            address.resolve("/status").toURL().openStream().close());
+            return new Browser(
+                    chromedriver, directory, address.toURL(), options(chromium, directory.resolve("profile")));
         } catch (IOException | RuntimeException e) {
             System.out.println(chromedriver.logTail());
             stop(chromedriver, directory);

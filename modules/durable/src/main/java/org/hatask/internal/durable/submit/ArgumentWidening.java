@@ -55,8 +55,11 @@ public final class ArgumentWidening {
     }
 
     private static @Nullable Object widen(TaskDefinition task, int index, @Nullable Object argument) {
-        Object unboxed = KotlinFunctions.unbox(argument, task.signature().method().getParameterTypes()[index]);
-        return unboxed == null ? null : widen(boxed(task.signature().parameterTypes().get(index)), unboxed);
+        Object unboxed =
+                KotlinFunctions.unbox(argument, task.signature().method().getParameterTypes()[index]);
+        return unboxed == null
+                ? null
+                : widen(boxed(task.signature().parameterTypes().get(index)), unboxed);
     }
 
     private static Object widen(Class<?> expected, Object argument) {

@@ -476,18 +476,25 @@ abstract class BoundedWorkConformanceTest {
         measure(
                 "page of a rare key",
                 200,
-                store -> assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Key.anyKey("rare"), null, null, 20)))
+                store -> assertThat(
+                                store.list(new TaskQuery(null, Set.of(), TaskQuery.Key.anyKey("rare"), null, null, 20)))
                         .hasSize(3));
         measure(
                 "later page of a common key",
                 400,
-                store -> assertThat(store.list(new TaskQuery(null, Set.of(), TaskQuery.Key.anyKey("common"), null, middle, 20)))
+                store -> assertThat(store.list(
+                                new TaskQuery(null, Set.of(), TaskQuery.Key.anyKey("common"), null, middle, 20)))
                         .hasSize(20));
         measure(
                 "common key in another state",
                 200,
                 store -> assertThat(store.list(new TaskQuery(
-                                null, Set.of(TaskState.PENDING, TaskState.FAILED), TaskQuery.Key.anyKey("common"), null, null, 20)))
+                                null,
+                                Set.of(TaskState.PENDING, TaskState.FAILED),
+                                TaskQuery.Key.anyKey("common"),
+                                null,
+                                null,
+                                20)))
                         .isEmpty());
         measure(
                 "schedules",
