@@ -77,8 +77,8 @@ final class OwnPool {
     }
 
     /**
-     * Waits for a free or a new connection. Returns null if the server is full and the caller should borrow an idle
-     * connection of the application.
+     * Waits for a free or a new connection. Returns null if the server or its pooler may be full, and the caller should
+     * borrow an idle connection of the application.
      *
      * @param requestedNanos the start of the request; earlier failures to connect do not end the wait
      */
@@ -93,14 +93,21 @@ final class OwnPool {
                     && !full
                     && last.attemptedNanos() - requestedNanos >= 0
                     && pool.getHikariPoolMXBean().getTotalConnections() == 0;
-            if (unreachable || System.nanoTime() - deadline >= 0) {
+            if ((unreachable && !mayBorrow(last)) || System.nanoTime() - deadline >= 0) {
                 throw ConnectionSource.noConnection(last == null ? null : last.cause());
             }
             AcquiredConnection acquired = poll();
-            if (acquired != null || (full && connector.hasIdleConnection())) {
+            if (acquired != null || mayBorrow(last)) {
                 return acquired;
             }
         }
+    }
+
+    private boolean mayBorrow(@Nullable Failure last) {
+        return last != null
+                && last.cause() instanceof SQLException e
+                && SqlStates.mayBeFull(e)
+                && connector.hasIdleConnection();
     }
 
     private @Nullable AcquiredConnection poll() throws SQLException {

@@ -13,6 +13,8 @@ public final class SqlStates {
         ROLLED_BACK,
         READ_ONLY,
         SERVER_FULL,
+        /** A general error, with which a full pooler refuses a login. A wrong password can have the same state. */
+        POOLER_MAY_BE_FULL,
         MISSING_TABLE,
         MISSING_PRIVILEGE,
         STATEMENT_TIMEOUT,
@@ -57,6 +59,11 @@ public final class SqlStates {
 
     static boolean isServerFull(SQLException e) {
         return is(ErrorKind.SERVER_FULL, e);
+    }
+
+    /** Returns whether a login may have been refused only because the server or its pooler has no free connection. */
+    static boolean mayBeFull(SQLException e) {
+        return isServerFull(e) || is(ErrorKind.POOLER_MAY_BE_FULL, e);
     }
 
     /** Returns the message with the root cause, because drivers use one message for all network errors. */

@@ -19,6 +19,8 @@ import org.hatask.internal.jdbc.ConnectionQuota.BorrowPolicy;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -89,6 +91,37 @@ class ConnectionSourceTest {
             // HikariCP validates a connection that has been idle for half a second.
             await().pollDelay(Duration.ofSeconds(1))
                     .until(() -> !query(pool, "SELECT SESSION_ID()").equals(session));
+        }
+    }
+
+    /** Supabase's pooler cannot run in a test, so a data source repeats its error. */
+    @ParameterizedTest
+    @CsvSource({"XX000, true", "08P01, true", "28P01, false"})
+    void anIdleConnectionIsBorrowedOnlyAfterTheStatesOfAFullPooler(String state, boolean borrows) throws SQLException {
+        AtomicBoolean refuses = new AtomicBoolean();
+        application.setMaximumPoolSize(1);
+        application.setDataSource(new DriverManagerDataSource(application.getJdbcUrl()) {
+            @Override
+            public Connection getConnection(String user, String password) throws SQLException {
+                if (refuses.get()) {
+                    throw new SQLException("the server's message", state);
+                }
+                return super.getConnection(user, password);
+            }
+        });
+        application.getConnection().close();
+        refuses.set(true);
+
+        try (ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
+            if (borrows) {
+                assertThat(pool.execute(TIMEOUT, DedicatedConnection::isBorrowed)).isTrue();
+            } else {
+                assertThatExceptionOfType(SQLException.class)
+                        .isThrownBy(() -> query(pool, "SELECT 1"))
+                        .withMessageContaining("the server's message");
+            }
+            refuses.set(false);
+            await().until(() -> !pool.execute(TIMEOUT, DedicatedConnection::isBorrowed));
         }
     }
 

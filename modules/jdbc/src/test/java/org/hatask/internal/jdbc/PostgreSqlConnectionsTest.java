@@ -1,11 +1,13 @@
 package org.hatask.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.ConnectionSourceTest.query;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -39,6 +41,37 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
         });
 
         await().until(former::isClosed);
+    }
+
+    @Test
+    @NeedsDatabase(DatabaseKind.PGBOUNCER)
+    void onAFullPgBouncerAnIdleConnectionOfTheApplicationIsBorrowed() throws Exception {
+        try (DatabaseServer bouncer = server.pgBouncer(1, "max_client_conn = 1")) {
+            application.setJdbcUrl(bouncer.url());
+            application.setMaximumPoolSize(1);
+            // The connection that has checked the start of PgBouncer may still be counted.
+            await().ignoreExceptions().untilAsserted(() -> application.getConnection().close());
+
+            assertThat(quota.execute(TIMEOUT, DedicatedConnection::isBorrowed)).isTrue();
+        }
+    }
+
+    /** PgBouncer reports a wrong password with the same SQL state as a full pool. */
+    @Test
+    @NeedsDatabase(DatabaseKind.PGBOUNCER)
+    void aWrongPasswordForPgBouncerFailsWithoutWaitingForAFreeConnection() throws Exception {
+        try (DatabaseServer bouncer = server.pgBouncer(1)) {
+            application.setJdbcUrl(bouncer.url());
+            application.setUsername("guest");
+            application.setPassword("wrong");
+            long start = System.nanoTime();
+
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> query(quota, "SELECT 1"))
+                    .withMessageContaining("password authentication failed")
+                    .matches(error -> SqlStates.mayBeFull((SQLException) error.getCause()));
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(ConnectionSource.ACQUIRE_TIMEOUT);
+        }
     }
 
     @Test

@@ -200,11 +200,13 @@ public final class DatabaseServer implements AutoCloseable {
     }
 
     /**
-     * Starts PgBouncer in transaction mode in front of this PostgreSQL server. The caller closes PgBouncer.
+     * Starts PgBouncer in transaction mode in front of this PostgreSQL server. The caller closes PgBouncer. Besides
+     * the superuser, it accepts the user {@code guest} with the password {@code secret}.
      *
      * @param sessions the number of server sessions that all clients share
+     * @param settings further lines for {@code pgbouncer.ini}
      */
-    public DatabaseServer pgBouncer(int sessions) throws Exception {
+    public DatabaseServer pgBouncer(int sessions, String... settings) throws Exception {
         Path program = DatabaseKind.PGBOUNCER.server();
         Path directory = newDirectory(DEFAULT_PARENT);
         int port = FreePorts.one();
@@ -216,11 +218,18 @@ public final class DatabaseServer implements AutoCloseable {
                 listen_addr = 127.0.0.1
                 listen_port = %d
                 unix_socket_dir =
-                auth_type = any
+                auth_type = hba
+                auth_hba_file = hba.conf
+                auth_file = users.txt
                 pool_mode = transaction
                 default_pool_size = %d
                 ignore_startup_parameters = extra_float_digits
                 """.formatted(port(), user, port, sessions));
+        Files.write(
+                directory.resolve("hba.conf"),
+                List.of("host all guest 127.0.0.1/32 md5", "host all all 127.0.0.1/32 trust"));
+        Files.write(directory.resolve("users.txt"), List.of('"' + user + "\" \"\"", "\"guest\" \"secret\""));
+        Files.write(configuration, List.of(settings), StandardOpenOption.APPEND);
         // KILL: the meaning of the other signals depends on the version of PgBouncer.
         Process process = start(directory, "KILL", program.toString(), configuration.toString());
         return new DatabaseServer(directory, "jdbc:postgresql://127.0.0.1:" + port + "/postgres", user, process)

@@ -109,6 +109,7 @@ public final class PostgreSqlDialect
         String state = String.valueOf(error.getSQLState());
         return switch (state) {
             case "53300" -> ErrorKind.SERVER_FULL;
+            case "08P01", "XX000" -> ErrorKind.POOLER_MAY_BE_FULL; // PgBouncer, and Supabase's Supavisor
             case "42P01" -> ErrorKind.MISSING_TABLE;
             case "57014", "55P03" -> ErrorKind.STATEMENT_TIMEOUT;
             case "25P02" -> ErrorKind.REJECTED_DATA;
