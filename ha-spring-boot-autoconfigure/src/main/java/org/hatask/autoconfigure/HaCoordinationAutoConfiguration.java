@@ -6,7 +6,6 @@ import org.hatask.internal.autoconfigure.store.ClusterName;
 import org.hatask.internal.autoconfigure.store.CoordinationServer;
 import org.hatask.internal.autoconfigure.store.JdbcStores;
 import org.hatask.internal.config.ConfigurationException;
-import org.hatask.internal.coordination.memory.MemoryServer;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -28,8 +27,7 @@ public class HaCoordinationAutoConfiguration {
     @Bean
     ClusterAccess haClusterAccess(HaProperties properties, ApplicationContext context) {
         String cluster = ClusterName.of(properties, context);
-        if (properties.standalone()
-                || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null) {
+        if (ClusterAccess.isInMemory(properties, context)) {
             return ClusterAccess.inMemory(cluster, properties, context);
         }
         if (properties.coordination().usesDatabase()) {

@@ -91,8 +91,8 @@ class SamplesTest {
     void everyConfigurationIsOneOfPropertiesThatExistWithValuesThatBind() throws IOException {
         List<Sample> samples = Documentation.samples("yaml", "properties");
         for (Sample sample : samples) {
-            // The other samples configure Kubernetes and the OpenTelemetry agent.
-            if (Stream.of("apiVersion:", "file_format:").noneMatch(sample.text()::startsWith)) {
+            // The other samples configure Kubernetes, the OpenTelemetry agent and Liquibase.
+            if (Stream.of("apiVersion:", "file_format:", "databaseChangeLog:").noneMatch(sample.text()::startsWith)) {
                 check(sample);
             }
         }

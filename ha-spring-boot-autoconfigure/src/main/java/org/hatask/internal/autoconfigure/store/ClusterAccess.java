@@ -29,6 +29,12 @@ public record ClusterAccess(
         @Nullable MemoryNetwork network)
         implements AutoCloseable, Supervised {
 
+    /** Returns whether the node is standalone or belongs to the test kit, and so is in no real cluster. */
+    public static boolean isInMemory(HaProperties properties, ApplicationContext context) {
+        return properties.standalone()
+                || context.getBeanProvider(MemoryServer.class).getIfAvailable() != null;
+    }
+
     /** Keeps the node out of any real cluster. The nodes of the test kit share their server and their network as beans. */
     public static ClusterAccess inMemory(String cluster, HaProperties properties, ApplicationContext context) {
         MemoryServer server = context.getBeanProvider(MemoryServer.class).getIfAvailable(MemoryServer::new);

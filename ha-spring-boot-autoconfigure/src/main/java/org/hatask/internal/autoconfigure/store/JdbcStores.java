@@ -96,7 +96,8 @@ public final class JdbcStores {
                         settings.statementTimeout(),
                         properties.jdbc().createsTables(),
                         properties.taskEncryption(),
-                        /* temporary= */ isTest));
+                        /* temporary= */ isTest,
+                        /* acceptsEmptySchema= */ ClusterAccess.isInMemory(properties, context)));
     }
 
     /**

@@ -27,9 +27,10 @@ import org.springframework.util.StringUtils;
  *
  * @param prefix replaces {@code ha_} in the names of tables and indexes; may start with a schema
  * @param initialize whether to apply missing scripts; in an embedded database they are always applied
+ * @param acceptsEmpty whether even the first check accepts an empty {@code ha_schema}, as a test leaves it after a truncation
  * @param version the version that this node needs
  */
-public record Schema(String prefix, boolean initialize, int version) {
+public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, int version) {
 
     /** The class path folder that has a folder of scripts for each database. */
     public static final String FOLDER = "org/hatask/jdbc";
@@ -67,7 +68,11 @@ public record Schema(String prefix, boolean initialize, int version) {
     }
 
     public Schema(String prefix, boolean initialize) {
-        this(prefix, initialize, CURRENT_VERSION);
+        this(prefix, initialize, false);
+    }
+
+    public Schema(String prefix, boolean initialize, boolean acceptsEmpty) {
+        this(prefix, initialize, acceptsEmpty, CURRENT_VERSION);
     }
 
     /**
@@ -82,7 +87,9 @@ public record Schema(String prefix, boolean initialize, int version) {
         int failures = 0;
         for (int found = storedVersion(connection.jdbc()); found < version; found = storedVersion(connection.jdbc())) {
             if (!initialize && !connection.dialect().isEmbedded()) {
-                if (found == 0 && !isFirstCheck) {
+                if (found == 0 && (acceptsEmpty || !isFirstCheck)) {
+                    // Fails if the table is missing, and not only empty.
+                    connection.execute("SELECT version FROM " + prefix + "schema");
                     break;
                 }
                 throw versionError(
@@ -166,10 +173,13 @@ public record Schema(String prefix, boolean initialize, int version) {
 
     /** Returns the exception for a {@linkplain SqlStates#isSchemaError schema error}. */
     public SchemaException problem(String dataSourceName, Dialect dialect, SQLException error) {
+        int dot = prefix.lastIndexOf('.');
+        String start = prefix.substring(dot + 1);
         String remedy = SqlStates.isMissingTable(error)
                 ? "Run the scripts up to " + location(dialect, version)
                         + " from the jar ha-jdbc, for example as migrations"
-                        + (prefix.equals("ha_") ? "" : ", with ha_ replaced by " + prefix)
+                        + (dot < 0 ? "" : ", in the schema " + prefix.substring(0, dot))
+                        + (start.equals("ha_") ? "" : ", with ha_ replaced by " + start)
                         + (initialize ? "" : ", or set ha.jdbc.initialize-schema=always")
                         + ". If the scripts have run, check the schema and the privileges of the database user."
                 : WRONG_VERSION.equals(error.getSQLState())

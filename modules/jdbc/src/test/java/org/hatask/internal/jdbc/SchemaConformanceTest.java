@@ -1,7 +1,9 @@
 package org.hatask.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.mockito.AdditionalAnswers.delegatesTo;
 import static org.mockito.ArgumentMatchers.any;
 import static org.mockito.ArgumentMatchers.eq;
@@ -11,19 +13,23 @@ import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.spy;
 
 import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import liquibase.integration.spring.SpringLiquibase;
@@ -35,7 +41,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.autoconfigure.flyway.FlywayAutoConfiguration;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.io.ClassPathResource;
 import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -50,6 +60,7 @@ abstract class SchemaConformanceTest {
     private static final int NODES = 4;
     private static final int CURRENT = new Schema("ha_", false).version();
     private static final int NEXT = CURRENT + 1;
+    private static final Path PAGE = Documentation.ROOT.resolve("docs/database.md");
 
     private final DataSource dataSource;
     private final JdbcTemplate jdbc;
@@ -68,38 +79,111 @@ abstract class SchemaConformanceTest {
     }
 
     @Test
-    void flywayAppliesTheUnchangedScript(@TempDir Path migrations) throws Exception {
+    void thePrintedFlywayRecipeAppliesTheScriptsOfThisDatabase(@TempDir Path resources) throws Exception {
         int number = 17;
-        for (ClassPathResource script : Scripts.in(database.dialect().scriptFolder())) {
-            Files.write(migrations.resolve("V" + number++ + "__ha_task.sql"), script.getContentAsByteArray());
+        for (String vendor : List.of("postgresql", "mysql", "mariadb", "h2")) {
+            Path folder = Files.createDirectories(resources.resolve("db/vendor/" + vendor));
+            number = 17;
+            for (ClassPathResource script : Scripts.in(vendor.replace("mariadb", "mysql"))) {
+                Files.write(folder.resolve("V" + number++ + "__ha_task.sql"), script.getContentAsByteArray());
+            }
         }
-        Files.writeString(migrations.resolve("V" + number + "__ha_task.sql"), recipe());
+        Path common = Files.createDirectories(resources.resolve("db/migration"));
+        Files.writeString(common.resolve("V" + number + "__next.sql"), recipe());
 
-        Flyway.configure()
-                .dataSource(dataSource)
-                .locations("filesystem:" + migrations)
-                .load()
-                .migrate();
+        try (URLClassLoader loader = new URLClassLoader(
+                new URL[] {resources.toUri().toURL()}, getClass().getClassLoader())) {
+            new ApplicationContextRunner()
+                    .withClassLoader(loader)
+                    .withConfiguration(AutoConfigurations.of(FlywayAutoConfiguration.class))
+                    .withBean(DataSource.class, () -> dataSource)
+                    .withPropertyValues(printed("spring.flyway.locations").strip())
+                    .run(context -> assertThat(context).hasNotFailed());
+        }
 
         assertThat(versions()).isEqualTo(upTo(NEXT));
         start(false, NEXT);
     }
 
     @Test
-    void liquibaseAppliesTheUnchangedScript() throws Exception {
-        SpringLiquibase liquibase = new SpringLiquibase();
-        liquibase.setAnalyticsEnabled(false);
-        liquibase.setDataSource(dataSource);
-        liquibase.setResourceLoader(new DefaultResourceLoader());
-        liquibase.setChangeLog("classpath:org/hatask/internal/jdbc/changelog.yaml");
+    void thePrintedLiquibaseRecipeAppliesTheScriptsOfThisDatabase(@TempDir Path resources) throws Exception {
+        Files.writeString(resources.resolve("changelog.yaml"), printed("databaseChangeLog:"));
 
-        for (ClassPathResource script : Scripts.in(database.dialect().scriptFolder())) {
-            liquibase.setChangeLogParameters(Map.of("script", script.getPath()));
+        try (URLClassLoader loader = new URLClassLoader(
+                new URL[] {resources.toUri().toURL()}, getClass().getClassLoader())) {
+            SpringLiquibase liquibase = new SpringLiquibase();
+            liquibase.setAnalyticsEnabled(false);
+            liquibase.setDataSource(dataSource);
+            liquibase.setResourceLoader(new DefaultResourceLoader(loader));
+            liquibase.setChangeLog("classpath:changelog.yaml");
             liquibase.afterPropertiesSet();
         }
 
         assertThat(versions()).isEqualTo(upTo(CURRENT));
         start(false, CURRENT);
+    }
+
+    private static String printed(String start) throws IOException {
+        return Documentation.samplesOf(PAGE).stream()
+                .map(Documentation.Sample::text)
+                .filter(text -> text.startsWith(start))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ha_, 'as migrations, in the schema %s, or set'",
+        "job_, 'as migrations, in the schema %s, with ha_ replaced by job_, or set'"
+    })
+    void theAdviceForAPrefixWithASchemaWorks(String start, String advice, @TempDir Path migrations) throws Exception {
+        // In MySQL, all tests share the names of schemas.
+        String name = "ops" + DATABASES.incrementAndGet();
+        Schema schema = new Schema(name + "." + start, false);
+        assertThatExceptionOfType(SQLException.class)
+                .isThrownBy(() -> start(dataSource, schema))
+                .extracting(error -> schema.problem("shop", database.dialect(), error).remedy(), STRING)
+                .contains(advice.formatted(name));
+
+        Matcher row = Pattern.compile("(?im)^\\| " + database + ".* \\| `(.*ops;)` \\| `(.*;)` \\|$")
+                .matcher(Files.readString(PAGE));
+        assertThat(row.find()).isTrue();
+        StringBuilder migration = new StringBuilder("CREATE SCHEMA " + name + ";\n");
+        migration.append(row.group(1).replace("ops", name)).append('\n');
+        for (ClassPathResource script : Scripts.in(database.dialect().scriptFolder())) {
+            migration.append(script.getContentAsString(StandardCharsets.UTF_8).replace("ha_", start));
+        }
+        migration.append(row.group(2).replace("shop", jdbc.execute(Connection::getCatalog)));
+        Files.writeString(migrations.resolve("V17__ha_task.sql"), migration + "\nCREATE TABLE invoice (id INTEGER);");
+        Flyway.configure()
+                .dataSource(dataSource)
+                .locations("filesystem:" + migrations)
+                .load()
+                .migrate();
+
+        assertThat(jdbc.queryForList("SELECT version FROM " + schema.prefix() + "schema", Integer.class))
+                .hasSameElementsAs(upTo(CURRENT));
+        start(dataSource, schema);
+        assertThat(jdbc.queryForList("SELECT id FROM invoice")).isEmpty();
+    }
+
+    @Test
+    void aNodeOfATestAcceptsAnEmptyListOfVersionsButNoMissingOne() throws Exception {
+        if (database == Database.H2) {
+            return; // A node applies the scripts again there.
+        }
+        Schema ofTest = new Schema("ha_", false, true);
+        database.runScripts(dataSource, "ha_");
+        jdbc.execute("TRUNCATE TABLE ha_schema");
+
+        start(dataSource, ofTest);
+
+        assertThat(versions()).isEmpty();
+        assertThatThrownBy(() -> start(false, CURRENT)).hasMessageContaining("is missing or empty");
+        jdbc.execute("DROP TABLE ha_schema");
+        assertThatExceptionOfType(SQLException.class)
+                .isThrownBy(() -> start(dataSource, ofTest))
+                .matches(SqlStates::isMissingTable);
     }
 
     @Test
@@ -238,7 +322,7 @@ abstract class SchemaConformanceTest {
 
     /** Returns a schema whose next script counts its runs, and then follows the recipe. */
     private Schema schema(String prefix, boolean initialize, int version) throws IOException {
-        Schema schema = spy(new Schema(prefix, initialize, version));
+        Schema schema = spy(new Schema(prefix, initialize, false, version));
         doReturn("UPDATE ha_fence SET passes = passes + 1;" + recipe())
                 .when(schema)
                 .read(any(), eq(NEXT));

@@ -58,7 +58,8 @@ public final class H2Dialect implements TaskDialect, FenceDialect {
 
     @Override
     public @Nullable ErrorKind classify(SQLException error) {
-        if ("42S03".equals(error.getSQLState()) || "42S04".equals(error.getSQLState())) {
+        // The last state is that of a missing schema.
+        if (List.of("42S03", "42S04", "90079").contains(String.valueOf(error.getSQLState()))) {
             return ErrorKind.MISSING_TABLE;
         }
         if ("90096".equals(error.getSQLState())) {

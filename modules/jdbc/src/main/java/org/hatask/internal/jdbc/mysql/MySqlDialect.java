@@ -147,6 +147,7 @@ public final class MySqlDialect implements TaskDialect, FenceDialect {
             case 1290, 1836 -> ErrorKind.READ_ONLY; // ER_OPTION_PREVENTS_STATEMENT, ER_READ_ONLY_MODE
             case 1040, 1203, 1226 -> ErrorKind.SERVER_FULL; // the limits of the server and of a user
             case 1153 -> ErrorKind.REJECTED_DATA; // ER_NET_PACKET_TOO_LARGE
+            case 1049 -> ErrorKind.MISSING_TABLE; // ER_BAD_DB_ERROR, a missing schema in MySQL
             default -> null;
         };
     }

@@ -14,6 +14,7 @@ import org.hatask.internal.jdbc.Schema;
  * @param createTables whether to create missing tables; in H2 they are always created
  * @param encryption whether values are encrypted, and with which keys
  * @param temporary whether the cluster name was generated for this store alone, so that the store deletes its rows when it closes
+ * @param acceptsEmptySchema see {@link Schema#acceptsEmpty}
  */
 public record JdbcStoreSettings(
         String dataSourceName,
@@ -23,7 +24,8 @@ public record JdbcStoreSettings(
         Duration statementTimeout,
         boolean createTables,
         Encryption encryption,
-        boolean temporary) {
+        boolean temporary,
+        boolean acceptsEmptySchema) {
 
     /**
      * Rejects a cluster name that would need escaping, because the name is inserted into SQL statements as a literal.
@@ -36,6 +38,19 @@ public record JdbcStoreSettings(
         }
     }
 
+    /** Creates the settings of a store that does not start with an empty {@code ha_schema}. */
+    public JdbcStoreSettings(
+            String dataSourceName,
+            String prefix,
+            String cluster,
+            int maxPayload,
+            Duration statementTimeout,
+            boolean createTables,
+            Encryption encryption,
+            boolean temporary) {
+        this(dataSourceName, prefix, cluster, maxPayload, statementTimeout, createTables, encryption, temporary, false);
+    }
+
     /** Describes {@link #maxPayload} for a message. Base64 takes four characters for three bytes, and the names need some room. */
     public String describeSizeLimit() {
         return "at most " + maxPayload + " (ha.task-store.max-payload), which is enough for a byte[] of "
@@ -43,7 +58,7 @@ public record JdbcStoreSettings(
     }
 
     public Schema schema() {
-        return new Schema(prefix, createTables);
+        return new Schema(prefix, createTables, acceptsEmptySchema);
     }
 
     /** Returns the name of the task table. */

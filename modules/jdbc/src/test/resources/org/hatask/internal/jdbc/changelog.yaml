@@ -1,7 +1,0 @@
-databaseChangeLog:
-  - changeSet:
-      id: ${script}
-      author: application
-      changes:
-        - sqlFile:
-            path: ${script}
