@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.jdbc.SqlStates.ErrorKind;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.AbstractDataSource;
@@ -47,6 +48,9 @@ final class OwnPool {
     /** Null if the last attempt to connect succeeded. */
     private volatile @Nullable Failure failure;
 
+    /** When a caller was last told to borrow a connection. Initially too long ago to count. */
+    private volatile long lastBorrowNanos = System.nanoTime() - ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
+
     private record Opened(DedicatedConnection connection, HikariConnector connector) {}
 
     private record Failure(Exception cause, long attemptedNanos) {}
@@ -77,8 +81,8 @@ final class OwnPool {
     }
 
     /**
-     * Waits for a free or a new connection. Returns null if the server or its pooler may be full, and the caller should
-     * borrow an idle connection of the application.
+     * Waits for a free or a new connection. Returns null if the server is full and the caller should borrow an idle
+     * connection of the application.
      *
      * @param requestedNanos the start of the request; earlier failures to connect do not end the wait
      */
@@ -88,26 +92,34 @@ final class OwnPool {
         long deadline = System.nanoTime() + ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
         while (true) {
             Failure last = failure;
-            boolean full = last != null && last.cause() instanceof SQLException e && SqlStates.isServerFull(e);
+            boolean full = last != null && last.cause() instanceof SQLException e && countsAsFull(e);
             boolean unreachable = last != null
                     && !full
                     && last.attemptedNanos() - requestedNanos >= 0
                     && pool.getHikariPoolMXBean().getTotalConnections() == 0;
-            if ((unreachable && !mayBorrow(last)) || System.nanoTime() - deadline >= 0) {
+            if (unreachable || System.nanoTime() - deadline >= 0) {
                 throw ConnectionSource.noConnection(last == null ? null : last.cause());
             }
             AcquiredConnection acquired = poll();
-            if (acquired != null || mayBorrow(last)) {
+            if (acquired != null) {
                 return acquired;
+            }
+            if (full && connector.hasIdleConnection()) {
+                lastBorrowNanos = System.nanoTime();
+                return null;
             }
         }
     }
 
-    private boolean mayBorrow(@Nullable Failure last) {
-        return last != null
-                && last.cause() instanceof SQLException e
-                && SqlStates.mayBeFull(e)
-                && connector.hasIdleConnection();
+    /**
+     * Returns whether a caller waits after this refused login. A pooler's refusal can also mean a wrong password, so it counts only
+     * while borrowing works. A recent borrower may hold the last idle connection for a moment.
+     */
+    private boolean countsAsFull(SQLException refusal) {
+        boolean canBorrow = connector.hasIdleConnection()
+                || System.nanoTime() - lastBorrowNanos < ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
+        return SqlStates.is(ErrorKind.SERVER_FULL, refusal)
+                || (canBorrow && SqlStates.is(ErrorKind.POOLER_MAY_BE_FULL, refusal));
     }
 
     private @Nullable AcquiredConnection poll() throws SQLException {

@@ -57,15 +57,6 @@ public final class SqlStates {
         return "25006".equals(e.getSQLState()) || is(ErrorKind.READ_ONLY, e);
     }
 
-    static boolean isServerFull(SQLException e) {
-        return is(ErrorKind.SERVER_FULL, e);
-    }
-
-    /** Returns whether a login may have been refused only because the server or its pooler has no free connection. */
-    static boolean mayBeFull(SQLException e) {
-        return isServerFull(e) || is(ErrorKind.POOLER_MAY_BE_FULL, e);
-    }
-
     /** Returns the message with the root cause, because drivers use one message for all network errors. */
     public static String describe(Throwable error) {
         String message = String.valueOf(error.getMessage());

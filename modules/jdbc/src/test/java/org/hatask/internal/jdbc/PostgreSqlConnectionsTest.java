@@ -8,6 +8,7 @@ import static org.hatask.internal.jdbc.ConnectionSourceTest.query;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.concurrent.Future;
 import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -45,14 +46,21 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
 
     @Test
     @NeedsDatabase(DatabaseKind.PGBOUNCER)
-    void onAFullPgBouncerAnIdleConnectionOfTheApplicationIsBorrowed() throws Exception {
+    void onAFullPgBouncerCallersTakeTurnsWithTheConnectionOfTheApplication() throws Exception {
         try (DatabaseServer bouncer = server.pgBouncer(1, "max_client_conn = 1")) {
             application.setJdbcUrl(bouncer.url());
             application.setMaximumPoolSize(1);
             // The connection that has checked the start of PgBouncer may still be counted.
             await().ignoreExceptions().untilAsserted(() -> application.getConnection().close());
 
-            assertThat(quota.execute(TIMEOUT, DedicatedConnection::isBorrowed)).isTrue();
+            Future<String> second = quota.execute(TIMEOUT, first -> {
+                assertThat(first.isBorrowed()).isTrue();
+                Future<String> waiting = ConnectionSource.inBackground(() -> query(quota, "SELECT 1"));
+                await().during(Duration.ofSeconds(1)).until(() -> !waiting.isDone());
+                return waiting;
+            });
+
+            assertThat(second.get()).isEqualTo("1");
         }
     }
 
@@ -69,7 +77,7 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
             assertThatExceptionOfType(SQLException.class)
                     .isThrownBy(() -> query(quota, "SELECT 1"))
                     .withMessageContaining("password authentication failed")
-                    .matches(error -> SqlStates.mayBeFull((SQLException) error.getCause()));
+                    .matches(error -> ((SQLException) error.getCause()).getSQLState().equals("08P01"));
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(ConnectionSource.ACQUIRE_TIMEOUT);
         }
     }
