@@ -110,8 +110,8 @@ class SamplesTest {
                 : new PropertiesPropertySourceLoader().load("sample", text)) {
             environment.getPropertySources().addFirst(source);
             for (String name : ((EnumerablePropertySource<?>) source).getPropertyNames()) {
-                // DruidTest binds the properties of Druid.
-                if (!isKnown(name) && !name.startsWith("spring.datasource.druid.")) {
+                // DruidTest binds the properties of Druid, and SchemaConformanceTest those of Flyway.
+                if (!isKnown(name) && !name.matches("spring\\.(datasource\\.druid|flyway)\\..*")) {
                     mistakes.add(sample + ": there is no property " + name);
                 }
             }
