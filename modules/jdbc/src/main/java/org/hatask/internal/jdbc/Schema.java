@@ -88,8 +88,6 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
         for (int found = storedVersion(connection.jdbc()); found < version; found = storedVersion(connection.jdbc())) {
             if (!initialize && !connection.dialect().isEmbedded()) {
                 if (found == 0 && (acceptsEmpty || !isFirstCheck)) {
-                    // Fails if the table is missing, and not only empty.
-                    connection.execute("SELECT version FROM " + prefix + "schema");
                     break;
                 }
                 throw versionError(
