@@ -91,8 +91,8 @@ class SamplesTest {
     void everyConfigurationIsOneOfPropertiesThatExistWithValuesThatBind() throws IOException {
         List<Sample> samples = Documentation.samples("yaml", "properties");
         for (Sample sample : samples) {
-            // The other samples configure Kubernetes and the OpenTelemetry agent.
-            if (Stream.of("apiVersion:", "file_format:").noneMatch(sample.text()::startsWith)) {
+            // The other samples configure Kubernetes, the OpenTelemetry agent and Liquibase.
+            if (Stream.of("apiVersion:", "file_format:", "databaseChangeLog:").noneMatch(sample.text()::startsWith)) {
                 check(sample);
             }
         }
@@ -110,8 +110,8 @@ class SamplesTest {
                 : new PropertiesPropertySourceLoader().load("sample", text)) {
             environment.getPropertySources().addFirst(source);
             for (String name : ((EnumerablePropertySource<?>) source).getPropertyNames()) {
-                // DruidTest binds the properties of Druid.
-                if (!isKnown(name) && !name.startsWith("spring.datasource.druid.")) {
+                // DruidTest binds the properties of Druid, and SchemaConformanceTest those of Flyway.
+                if (!isKnown(name) && !name.matches("spring\\.(datasource\\.druid|flyway)\\..*")) {
                     mistakes.add(sample + ": there is no property " + name);
                 }
             }

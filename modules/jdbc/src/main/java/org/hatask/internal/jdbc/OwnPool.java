@@ -13,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
+import org.hatask.internal.jdbc.SqlStates.ErrorKind;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.AbstractDataSource;
@@ -46,6 +47,9 @@ final class OwnPool {
 
     /** Null if the last attempt to connect succeeded. */
     private volatile @Nullable Failure failure;
+
+    /** When a caller was last told to borrow a connection. Initially too long ago to count. */
+    private volatile long lastBorrowNanos = System.nanoTime() - ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
 
     private record Opened(DedicatedConnection connection, HikariConnector connector) {}
 
@@ -88,7 +92,7 @@ final class OwnPool {
         long deadline = System.nanoTime() + ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
         while (true) {
             Failure last = failure;
-            boolean full = last != null && last.cause() instanceof SQLException e && SqlStates.isServerFull(e);
+            boolean full = last != null && last.cause() instanceof SQLException e && countsAsFull(e);
             boolean unreachable = last != null
                     && !full
                     && last.attemptedNanos() - requestedNanos >= 0
@@ -97,10 +101,25 @@ final class OwnPool {
                 throw ConnectionSource.noConnection(last == null ? null : last.cause());
             }
             AcquiredConnection acquired = poll();
-            if (acquired != null || (full && connector.hasIdleConnection())) {
+            if (acquired != null) {
                 return acquired;
             }
+            if (full && connector.hasIdleConnection()) {
+                lastBorrowNanos = System.nanoTime();
+                return null;
+            }
         }
+    }
+
+    /**
+     * Returns whether a caller waits after this refused login. A pooler's refusal can also mean a wrong password, so it counts only
+     * while borrowing works. A recent borrower may hold the last idle connection for a moment.
+     */
+    private boolean countsAsFull(SQLException refusal) {
+        boolean canBorrow = connector.hasIdleConnection()
+                || System.nanoTime() - lastBorrowNanos < ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
+        return SqlStates.is(ErrorKind.SERVER_FULL, refusal)
+                || (canBorrow && SqlStates.is(ErrorKind.POOLER_MAY_BE_FULL, refusal));
     }
 
     private @Nullable AcquiredConnection poll() throws SQLException {

@@ -13,6 +13,8 @@ public final class SqlStates {
         ROLLED_BACK,
         READ_ONLY,
         SERVER_FULL,
+        /** A general error, with which a full pooler refuses a login. A wrong password can have the same state. */
+        POOLER_MAY_BE_FULL,
         MISSING_TABLE,
         MISSING_PRIVILEGE,
         STATEMENT_TIMEOUT,
@@ -53,10 +55,6 @@ public final class SqlStates {
     /** Returns whether a write was rejected because the session or the server is read-only. Nothing was written. */
     public static boolean isReadOnly(SQLException e) {
         return "25006".equals(e.getSQLState()) || is(ErrorKind.READ_ONLY, e);
-    }
-
-    static boolean isServerFull(SQLException e) {
-        return is(ErrorKind.SERVER_FULL, e);
     }
 
     /** Returns the message with the root cause, because drivers use one message for all network errors. */

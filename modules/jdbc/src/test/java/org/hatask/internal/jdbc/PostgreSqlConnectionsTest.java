@@ -1,11 +1,14 @@
 package org.hatask.internal.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.jdbc.ConnectionSourceTest.query;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.Future;
 import org.hatask.support.Extended;
 import org.hatask.support.jdbc.DatabaseKind;
 import org.hatask.support.jdbc.DatabaseServer;
@@ -39,6 +42,44 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
         });
 
         await().until(former::isClosed);
+    }
+
+    @Test
+    @NeedsDatabase(DatabaseKind.PGBOUNCER)
+    void onAFullPgBouncerCallersTakeTurnsWithTheConnectionOfTheApplication() throws Exception {
+        try (DatabaseServer bouncer = server.pgBouncer(1, "max_client_conn = 1")) {
+            application.setJdbcUrl(bouncer.url());
+            application.setMaximumPoolSize(1);
+            // The connection that has checked the start of PgBouncer may still be counted.
+            await().ignoreExceptions().untilAsserted(() -> application.getConnection().close());
+
+            Future<String> second = quota.execute(TIMEOUT, first -> {
+                assertThat(first.isBorrowed()).isTrue();
+                Future<String> waiting = ConnectionSource.inBackground(() -> query(quota, "SELECT 1"));
+                await().during(Duration.ofSeconds(1)).until(() -> !waiting.isDone());
+                return waiting;
+            });
+
+            assertThat(second.get()).isEqualTo("1");
+        }
+    }
+
+    /** PgBouncer reports a wrong password with the same SQL state as a full pool. */
+    @Test
+    @NeedsDatabase(DatabaseKind.PGBOUNCER)
+    void aWrongPasswordForPgBouncerFailsWithoutWaitingForAFreeConnection() throws Exception {
+        try (DatabaseServer bouncer = server.pgBouncer(1)) {
+            application.setJdbcUrl(bouncer.url());
+            application.setUsername("guest");
+            application.setPassword("wrong");
+            long start = System.nanoTime();
+
+            assertThatExceptionOfType(SQLException.class)
+                    .isThrownBy(() -> query(quota, "SELECT 1"))
+                    .withMessageContaining("password authentication failed")
+                    .matches(error -> ((SQLException) error.getCause()).getSQLState().equals("08P01"));
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(ConnectionSource.ACQUIRE_TIMEOUT);
+        }
     }
 
     @Test
