@@ -6,6 +6,7 @@ import java.util.stream.Stream;
 import org.hatask.TaskArgumentException;
 import org.hatask.TaskResultException;
 import org.hatask.internal.attempt.ArgumentSource;
+import org.hatask.internal.attempt.CodecException;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.definition.TaskDefinition;

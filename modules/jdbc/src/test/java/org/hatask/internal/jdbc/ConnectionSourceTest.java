@@ -114,7 +114,8 @@ class ConnectionSourceTest {
 
         try (ConnectionQuota pool = pool(application, BorrowPolicy.RESERVED)) {
             if (borrows) {
-                assertThat(pool.execute(TIMEOUT, DedicatedConnection::isBorrowed)).isTrue();
+                assertThat(pool.execute(TIMEOUT, DedicatedConnection::isBorrowed))
+                        .isTrue();
             } else {
                 assertThatExceptionOfType(SQLException.class)
                         .isThrownBy(() -> query(pool, "SELECT 1"))

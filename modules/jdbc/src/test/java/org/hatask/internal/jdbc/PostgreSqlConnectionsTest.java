@@ -51,7 +51,8 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
             application.setJdbcUrl(bouncer.url());
             application.setMaximumPoolSize(1);
             // The connection that has checked the start of PgBouncer may still be counted.
-            await().ignoreExceptions().untilAsserted(() -> application.getConnection().close());
+            await().ignoreExceptions()
+                    .untilAsserted(() -> application.getConnection().close());
 
             Future<String> second = quota.execute(TIMEOUT, first -> {
                 assertThat(first.isBorrowed()).isTrue();
@@ -77,7 +78,8 @@ class PostgreSqlConnectionsTest extends ServerConnectionsConformanceTest {
             assertThatExceptionOfType(SQLException.class)
                     .isThrownBy(() -> query(quota, "SELECT 1"))
                     .withMessageContaining("password authentication failed")
-                    .matches(error -> ((SQLException) error.getCause()).getSQLState().equals("08P01"));
+                    .matches(error ->
+                            ((SQLException) error.getCause()).getSQLState().equals("08P01"));
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(ConnectionSource.ACQUIRE_TIMEOUT);
         }
     }

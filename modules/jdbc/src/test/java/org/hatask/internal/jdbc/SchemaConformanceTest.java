@@ -142,7 +142,10 @@ abstract class SchemaConformanceTest {
         Schema schema = new Schema(name + "." + start, false);
         assertThatExceptionOfType(SQLException.class)
                 .isThrownBy(() -> start(dataSource, schema))
-                .extracting(error -> schema.problem("shop", database.dialect(), error).remedy(), STRING)
+                .extracting(
+                        error -> schema.problem("shop", database.dialect(), error)
+                                .remedy(),
+                        STRING)
                 .contains(advice.formatted(name));
 
         Matcher row = Pattern.compile("(?im)^\\| " + database + ".* \\| `(.*ops;)` \\| `(.*;)` \\|$")
