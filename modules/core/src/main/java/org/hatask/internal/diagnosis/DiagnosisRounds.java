@@ -82,9 +82,7 @@ public final class DiagnosisRounds {
         if (now - roundEnd >= 0) {
             roundEnd += DiagnosisRules.ROUND.toNanos() * (1 + (now - roundEnd) / DiagnosisRules.ROUND.toNanos());
             roundNumber++;
-            if (!connected || isTurnToWrite(view, running)) {
-                endOwnRound(view, connected, running, now);
-            }
+            endOwnRound(view, connected, running, now);
             if (isPublisher || other.map(node -> node.work().diagnosis()).isEmpty()) {
                 List<Node> members = Stream.concat(view.otherMembers(), Stream.of(self))
                         .sorted(Comparator.comparing(Node::id))
@@ -131,13 +129,8 @@ public final class DiagnosisRounds {
                 });
     }
 
-    /** The task with the fewest nodes sets the pace, because no other nodes report that task in the rounds between. */
-    private boolean isTurnToWrite(ClusterView view, List<StartedAttempt> running) {
-        long otherWriters = counter.activeTasks(running).stream()
-                .mapToLong(task -> countOtherNodes(view, task))
-                .min()
-                .orElse(0);
-        long roundsPerWrite = 1 + otherWriters / WRITERS_PER_ROUND;
+    private boolean isTurnToWrite(ClusterView view, TaskDefinition task) {
+        long roundsPerWrite = 1 + countOtherNodes(view, task) / WRITERS_PER_ROUND;
         // Nodes that have started together must not write in the same round.
         long position = view.members().stream()
                 .takeWhile(node -> !node.isSameProcessAs(view.self()))
@@ -147,8 +140,9 @@ public final class DiagnosisRounds {
 
     private void endOwnRound(ClusterView view, boolean connected, List<StartedAttempt> running, long now) {
         Map<String, Counts> tasks = new HashMap<>();
+        Predicate<TaskDefinition> isDue = task -> !connected || isTurnToWrite(view, task);
         Predicate<TaskDefinition> isSole = task -> !connected || countOtherNodes(view, task) == 0;
-        counter.endRound(running, isSole, now).forEach((task, counts) -> {
+        counter.endRound(running, isDue, isSole, now).forEach((task, counts) -> {
             if (tasks.size() < WorkReport.MAX_TASKS && isWorthAWrite(view.self(), task, counts)) {
                 tasks.put(task.name(), counts);
             }

@@ -89,10 +89,6 @@ public final class TaskCounter {
             }
         }
 
-        boolean hasCounts() {
-            return successes > 0 || how != null;
-        }
-
         Counts endRound(List<StartedAttempt> running, boolean sole, long now) {
             int stuckCalls = running.isEmpty() ? 0 : stuckCalls(running, now);
             String newHow = how == null && stuckCalls > 0 ? "has calls that do not return" : how;
@@ -174,21 +170,14 @@ public final class TaskCounter {
                 && !(SPRING_WEB_PRESENT && ClientErrors.includes(failed.error()));
     }
 
-    /** Returns the tasks of which an attempt runs, or has ended in this round. */
-    synchronized List<TaskDefinition> activeTasks(List<StartedAttempt> running) {
-        Map<String, TaskDefinition> byName = new HashMap<>();
-        running.stream().map(started -> started.attempt().task()).forEach(task -> byName.put(task.name(), task));
-        tallies.values().stream().filter(Tally::hasCounts).forEach(tally -> byName.put(tally.task.name(), tally.task));
-        return List.copyOf(byName.values());
-    }
-
     /**
      * Returns the counts of the round, and starts the next one.
      *
+     * @param isDue selects the tasks to return. The other tasks keep their counts for a later round
      * @param isSole tests whether this node cannot be compared with another one that may run the task
      */
     synchronized Map<TaskDefinition, Counts> endRound(
-            List<StartedAttempt> running, Predicate<TaskDefinition> isSole, long now) {
+            List<StartedAttempt> running, Predicate<TaskDefinition> isDue, Predicate<TaskDefinition> isSole, long now) {
         for (StartedAttempt started : running) {
             Tally tally = tally(started.attempt());
             // An attempt that ignores its interrupt may never report its timeout.
@@ -203,7 +192,7 @@ public final class TaskCounter {
         Map<TaskDefinition, Counts> counts = new HashMap<>();
         tallies.forEach((name, tally) -> {
             List<StartedAttempt> ofTask = runningByTask.getOrDefault(name, List.of());
-            if (tally.hasCounts() || !ofTask.isEmpty()) {
+            if ((tally.successes > 0 || tally.how != null || !ofTask.isEmpty()) && isDue.test(tally.task)) {
                 counts.put(tally.task, tally.endRound(ofTask, isSole.test(tally.task), now));
             }
         });

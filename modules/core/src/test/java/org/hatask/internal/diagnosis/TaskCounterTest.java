@@ -68,7 +68,7 @@ class TaskCounterTest {
     }
 
     private Counts endRound(List<StartedAttempt> running) {
-        return counter.endRound(running, any -> false, now).getOrDefault(task, Counts.NONE);
+        return counter.endRound(running, any -> true, any -> false, now).getOrDefault(task, Counts.NONE);
     }
 
     @Test
