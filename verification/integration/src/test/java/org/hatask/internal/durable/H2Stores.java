@@ -68,7 +68,7 @@ public final class H2Stores implements AfterEachCallback {
         JdbcTaskStore store = new JdbcTaskStore(
                 dataSource,
                 new JdbcStoreSettings(
-                        "h2", "ha_", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE, false));
+                        "h2", "ha_", "shop", MAX_PAYLOAD, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
         opened.add(store);
         store.afterPropertiesSet();
         return store;

@@ -38,19 +38,6 @@ public record JdbcStoreSettings(
         }
     }
 
-    /** Creates the settings of a store that does not start with an empty {@code ha_schema}. */
-    public JdbcStoreSettings(
-            String dataSourceName,
-            String prefix,
-            String cluster,
-            int maxPayload,
-            Duration statementTimeout,
-            boolean createTables,
-            Encryption encryption,
-            boolean temporary) {
-        this(dataSourceName, prefix, cluster, maxPayload, statementTimeout, createTables, encryption, temporary, false);
-    }
-
     /** Describes {@link #maxPayload} for a message. Base64 takes four characters for three bytes, and the names need some room. */
     public String describeSizeLimit() {
         return "at most " + maxPayload + " (ha.task-store.max-payload), which is enough for a byte[] of "

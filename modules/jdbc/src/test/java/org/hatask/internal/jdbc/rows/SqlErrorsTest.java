@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SqlErrorsTest {
 
     private final SqlErrors errors = new SqlErrors(new JdbcStoreSettings(
-            "ledger", "ha_", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE, false));
+            "ledger", "ha_", "shop", 1000, Duration.ofSeconds(10), false, Encryption.NONE, false, false));
 
     @ParameterizedTest
     @CsvSource({

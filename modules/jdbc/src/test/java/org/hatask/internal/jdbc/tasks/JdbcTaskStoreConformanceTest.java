@@ -109,7 +109,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE, false);
+        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE, false, false);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -335,7 +335,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         return open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, false));
+                        "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, false, false));
     }
 
     @Test
@@ -385,7 +385,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
 
     private static JdbcStoreSettings temporary(String cluster) {
         return new JdbcStoreSettings(
-                "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, true);
+                "ledger", "ha_", cluster, 1000, Duration.ofSeconds(30), false, Encryption.NONE, true, false);
     }
 
     @Test
@@ -1630,7 +1630,7 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         JdbcTaskStore store = open(
                 late,
                 new JdbcStoreSettings(
-                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false));
+                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
         store.afterPropertiesSet();
 
         reachable.set(true);

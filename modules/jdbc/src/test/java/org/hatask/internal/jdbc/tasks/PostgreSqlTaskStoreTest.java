@@ -219,7 +219,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         JdbcTaskStore store = open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ops.job_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false));
+                        "ledger", "ops.job_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
@@ -279,7 +279,7 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
     @Test
     void aNodeThatStartsDoesNotWaitForAnOpenSubmission() {
         JdbcStoreSettings creating = new JdbcStoreSettings(
-                "ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false);
+                "ledger", "ha_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false, false);
         transaction.executeWithoutResult(status -> {
             submit(task("mail").build(newest));
             assertThat(inOtherThread(() -> open(pool, creating).paused())).isEmpty();

@@ -63,7 +63,7 @@ public abstract class ScheduleTableConformanceTest {
         JdbcTaskStore store = new JdbcTaskStore(
                 source,
                 new JdbcStoreSettings(
-                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption, false));
+                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, encryption, false, false));
         store.afterPropertiesSet();
         return store;
     }

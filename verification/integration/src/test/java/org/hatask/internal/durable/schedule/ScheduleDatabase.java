@@ -42,7 +42,7 @@ final class ScheduleDatabase implements AutoCloseable {
         JdbcTaskStore real = new JdbcTaskStore(
                 source,
                 new JdbcStoreSettings(
-                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, Encryption.NONE, false));
+                        "ledger", "ha_", "shop", 1 << 20, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
         real.afterPropertiesSet();
         ScheduleStore schedules = intercept(ScheduleStore.class, real.schedules(), call -> {
             if (Set.of("insert", "change", "update", "updatePage", "delete")
