@@ -16,11 +16,15 @@ import java.util.concurrent.locks.LockSupport;
 import org.hatask.internal.jdbc.SqlStates.ErrorKind;
 import org.hatask.internal.supervision.EngineThreads;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.support.JdbcUtils;
 
 /** HA Task's HikariCP pool, whose connections all lead to one server. Thread-safe. */
 final class OwnPool {
+
+    private static final Logger log = LoggerFactory.getLogger(OwnPool.class);
 
     /** The shortest wait that HikariCP allows. A caller checks between two waits whether connecting has failed. */
     private static final Duration WAIT = Duration.ofMillis(250);
@@ -104,7 +108,14 @@ final class OwnPool {
             if (acquired != null) {
                 return acquired;
             }
-            if (full && connector.hasIdleConnection()) {
+            if (last != null && full && connector.hasIdleConnection()) {
+                if (!hasBorrowedRecently()) {
+                    log.warn(
+                            "The database refused a login of the pool ha-task: {}. HA Task borrows idle connections of the"
+                                    + " application, which is slower. Allow more connections, make the application's pool"
+                                    + " smaller, or correct the password",
+                            SqlStates.describe(last.cause()));
+                }
                 lastBorrowNanos = System.nanoTime();
                 return null;
             }
@@ -113,13 +124,16 @@ final class OwnPool {
 
     /**
      * Returns whether a caller waits after this refused login. A pooler's refusal can also mean a wrong password, so it counts only
-     * while borrowing works. A recent borrower may hold the last idle connection for a moment.
+     * while the application has an idle connection, or had one recently. Another borrower may hold that connection for a moment.
      */
     private boolean countsAsFull(SQLException refusal) {
-        boolean canBorrow = connector.hasIdleConnection()
-                || System.nanoTime() - lastBorrowNanos < ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
+        boolean canBorrow = connector.hasIdleConnection() || hasBorrowedRecently();
         return SqlStates.is(ErrorKind.SERVER_FULL, refusal)
                 || (canBorrow && SqlStates.is(ErrorKind.POOLER_MAY_BE_FULL, refusal));
+    }
+
+    private boolean hasBorrowedRecently() {
+        return System.nanoTime() - lastBorrowNanos < ConnectionSource.ACQUIRE_TIMEOUT.toNanos();
     }
 
     private @Nullable AcquiredConnection poll() throws SQLException {

@@ -27,7 +27,8 @@ import org.springframework.util.StringUtils;
  *
  * @param prefix replaces {@code ha_} in the names of tables and indexes; may start with a schema
  * @param initialize whether to apply missing scripts; in an embedded database they are always applied
- * @param acceptsEmpty whether even the first check accepts an empty {@code ha_schema}, as a test leaves it after a truncation
+ * @param acceptsEmpty whether even the first check accepts an empty {@code ha_schema}, as a test leaves it after a truncation.
+ *     A node that may apply the scripts applies them again instead
  * @param version the version that this node needs
  */
 public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, int version) {
@@ -172,13 +173,14 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
     /** Returns the exception for a {@linkplain SqlStates#isSchemaError schema error}. */
     public SchemaException problem(String dataSourceName, Dialect dialect, SQLException error) {
         int dot = prefix.lastIndexOf('.');
-        String start = prefix.substring(dot + 1);
+        String namePrefix = prefix.substring(dot + 1);
         String remedy = SqlStates.isMissingTable(error)
                 ? "Run the scripts up to " + location(dialect, version)
                         + " from the jar ha-jdbc, for example as migrations"
                         + (dot < 0 ? "" : ", in the schema " + prefix.substring(0, dot))
-                        + (start.equals("ha_") ? "" : ", with ha_ replaced by " + start)
+                        + (namePrefix.equals("ha_") ? "" : ", with ha_ replaced by " + namePrefix)
                         + (initialize ? "" : ", or set ha.jdbc.initialize-schema=always")
+                        + (dot < 0 ? "" : ". Create that schema first")
                         + ". If the scripts have run, check the schema and the privileges of the database user."
                 : WRONG_VERSION.equals(error.getSQLState())
                         ? "Deploy the release of HA Task that matches the tables, or undo their migration."

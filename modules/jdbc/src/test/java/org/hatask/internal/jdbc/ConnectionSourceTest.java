@@ -19,8 +19,11 @@ import org.hatask.internal.jdbc.ConnectionQuota.BorrowPolicy;
 import org.hatask.support.jdbc.InterceptedDataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -97,7 +100,9 @@ class ConnectionSourceTest {
     /** Supabase's pooler cannot run in a test, so a data source repeats its error. */
     @ParameterizedTest
     @CsvSource({"XX000, true", "08P01, true", "28P01, false"})
-    void anIdleConnectionIsBorrowedOnlyAfterTheStatesOfAFullPooler(String state, boolean borrows) throws SQLException {
+    @ExtendWith(OutputCaptureExtension.class)
+    void anIdleConnectionIsBorrowedOnlyAfterTheStatesOfAFullPooler(String state, boolean borrows, CapturedOutput output)
+            throws SQLException {
         AtomicBoolean refuses = new AtomicBoolean();
         application.setMaximumPoolSize(1);
         application.setDataSource(new DriverManagerDataSource(application.getJdbcUrl()) {
@@ -116,6 +121,7 @@ class ConnectionSourceTest {
             if (borrows) {
                 assertThat(pool.execute(TIMEOUT, DedicatedConnection::isBorrowed))
                         .isTrue();
+                assertThat(output).containsOnlyOnce("refused a login of the pool ha-task: the server's message");
             } else {
                 assertThatExceptionOfType(SQLException.class)
                         .isThrownBy(() -> query(pool, "SELECT 1"))

@@ -133,7 +133,8 @@ class EncryptedStoreConformanceTest extends BuiltInStoreConformanceTest {
                         Duration.ofSeconds(30),
                         true,
                         new Encryption(mode, List.of(keys)),
-                        false, false));
+                        false,
+                        false));
         opened.add(made);
         made.afterPropertiesSet();
         return made;

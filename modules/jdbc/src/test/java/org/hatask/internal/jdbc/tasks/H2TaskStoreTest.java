@@ -68,7 +68,15 @@ class H2TaskStoreTest extends JdbcTaskStoreConformanceTest {
         JdbcTaskStore store = open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ops.job$1_", "shop", 1000, Duration.ofSeconds(30), false, Encryption.NONE, false, false));
+                        "ledger",
+                        "ops.job$1_",
+                        "shop",
+                        1000,
+                        Duration.ofSeconds(30),
+                        false,
+                        Encryption.NONE,
+                        false,
+                        false));
         store.afterPropertiesSet();
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").idempotencyKey("k").build(store)))

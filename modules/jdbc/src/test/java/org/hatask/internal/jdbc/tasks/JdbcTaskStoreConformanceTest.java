@@ -109,7 +109,8 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
     }
 
     static JdbcStoreSettings settings(Duration timeout) {
-        return new JdbcStoreSettings("ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE, false, false);
+        return new JdbcStoreSettings(
+                "ledger", "ha_", "shop", MAX_PAYLOAD, timeout, false, Encryption.NONE, false, false);
     }
 
     static HikariDataSource newPool(DataSource of) {
@@ -1630,7 +1631,15 @@ abstract class JdbcTaskStoreConformanceTest extends BuiltInStoreConformanceTest 
         JdbcTaskStore store = open(
                 late,
                 new JdbcStoreSettings(
-                        "ledger", table + "_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
+                        "ledger",
+                        table + "_",
+                        "shop",
+                        1000,
+                        Duration.ofSeconds(30),
+                        true,
+                        Encryption.NONE,
+                        false,
+                        false));
         store.afterPropertiesSet();
 
         reachable.set(true);

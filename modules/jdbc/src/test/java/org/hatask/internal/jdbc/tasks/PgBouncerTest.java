@@ -67,7 +67,8 @@ class PgBouncerTest {
 
         try (JdbcTaskStore store = new JdbcTaskStore(
                         pool,
-                        new JdbcStoreSettings("app", "ha_", "shop", 1000, PATIENCE, true, Encryption.NONE, false, false));
+                        new JdbcStoreSettings(
+                                "app", "ha_", "shop", 1000, PATIENCE, true, Encryption.NONE, false, false));
                 JdbcCoordinationStore coordination = JdbcCoordinationStore.create(
                         pool, new JdbcCoordinationSettings("c", "n1", "app", "db", "ha_", PATIENCE, true))) {
             coordination.start();

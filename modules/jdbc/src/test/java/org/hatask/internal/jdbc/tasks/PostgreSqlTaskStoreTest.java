@@ -219,7 +219,15 @@ class PostgreSqlTaskStoreTest extends DatabaseServerTaskStoreTest {
         JdbcTaskStore store = open(
                 pool,
                 new JdbcStoreSettings(
-                        "ledger", "ops.job_", "shop", 1000, Duration.ofSeconds(30), true, Encryption.NONE, false, false));
+                        "ledger",
+                        "ops.job_",
+                        "shop",
+                        1000,
+                        Duration.ofSeconds(30),
+                        true,
+                        Encryption.NONE,
+                        false,
+                        false));
         store.afterPropertiesSet();
         TaskRecord task = store.submit(List.of(task("mail").build(store))).get(0);
         assertThat(pending(store)).containsExactly(task);
