@@ -216,6 +216,7 @@ public interface HaTasks {
      * @return how many tasks were deleted, and how many are still stored
      * @throws IllegalArgumentException if {@link #listByKey} would refuse the name or the key
      * @throws IllegalStateException if the thread is in an open transaction, because a rollback could not undo the change
+     * @throws HaException if HA Task has not started yet, or has stopped
      */
     RemovalResult deleteByKey(String task, Object key);
 

@@ -18,7 +18,7 @@ import java.lang.annotation.Target;
  * <p><b>A retry repeats the method's effects,</b> so make the method idempotent. {@link TaskContext#taskId()} is the
  * same in all attempts, and can serve as an idempotency key.
  *
- * <p>See "Calls" and "When a durable task fails".
+ * <p>See the pages {@code docs/calls.md} and {@code docs/durable/failures.md} in HA Task's repository.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

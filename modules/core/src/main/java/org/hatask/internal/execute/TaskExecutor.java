@@ -108,15 +108,15 @@ public final class TaskExecutor implements AutoCloseable {
     public interface RunListener {
 
         /** Ignores all outcomes. */
-        RunListener NONE = (attempt, outcome, tookNanos, isEvidence) -> {};
+        RunListener NONE = (attempt, outcome, tookNanos, countsForNodeHealth) -> {};
 
         /**
          * Handles one outcome.
          *
-         * @param isEvidence whether the outcome counts for the health of this node. A failure after a new step does not,
+         * @param countsForNodeHealth whether the outcome counts for the health of this node. A failure after a new step does not,
          *     because the task has advanced on this node
          */
-        void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean isEvidence);
+        void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean countsForNodeHealth);
     }
 
     /**
@@ -420,8 +420,8 @@ public final class TaskExecutor implements AutoCloseable {
         if (reported.showsDuration()) {
             waitLimit.recordRun(runningAttempt.task(), tookNanos, nanoTime.getAsLong());
         }
-        boolean isEvidence = reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep();
-        runListener.finished(attempt, reported, tookNanos, isEvidence);
+        boolean countsForNodeHealth = reported instanceof Outcome.Succeeded || !runningAttempt.hasFinishedNewStep();
+        runListener.finished(attempt, reported, tookNanos, countsForNodeHealth);
         attempts.finish(runningAttempt, outcome);
     }
 

@@ -187,7 +187,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         return TaskObserver.of(observers);
     }
 
-    /** Reads the executor lazily, because of a cycle: the executor reports its outcomes to the result. */
+    /** The executor needs {@link RunHealth}, and {@link MasterTaskWatch} needs the executor, so the lambda reads the field later. */
     private RunHealth newRunHealth() {
         MasterTaskWatch masterTasks = new MasterTaskWatch(task -> executor.usualDuration(task));
         return new RunHealth(verdict, masterTasks, new TaskCounter(System.nanoTime()));

@@ -12,8 +12,8 @@ record RunHealth(Verdict verdict, MasterTaskWatch masterTasks, TaskCounter count
         implements TaskExecutor.RunListener {
 
     @Override
-    public void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean isEvidence) {
-        if (isEvidence) {
+    public void finished(Attempt attempt, Outcome outcome, long tookNanos, boolean countsForNodeHealth) {
+        if (countsForNodeHealth) {
             verdict.recordRun(attempt, outcome, tookNanos);
             masterTasks.recordRun(attempt, outcome, tookNanos, System.nanoTime());
         }

@@ -182,8 +182,8 @@ class TaskExecutorTest {
                 () -> false,
                 idleSleep,
                 MasterAdmission.MasterBeans.NONE,
-                (attempt, outcome, tookNanos, isEvidence) ->
-                        runListener.finished(attempt, outcome, tookNanos, isEvidence));
+                (attempt, outcome, tookNanos, countsForNodeHealth) ->
+                        runListener.finished(attempt, outcome, tookNanos, countsForNodeHealth));
     }
 
     @AfterEach
@@ -231,8 +231,8 @@ class TaskExecutorTest {
     @Test
     void aFailureAfterANewStepIsNoEvidenceAgainstTheNode() throws Exception {
         List<Outcome> reported = new CopyOnWriteArrayList<>();
-        runListener = (finished, outcome, tookNanos, isEvidence) -> {
-            if (isEvidence) {
+        runListener = (finished, outcome, tookNanos, countsForNodeHealth) -> {
+            if (countsForNodeHealth) {
                 reported.add(outcome);
             }
         };

@@ -115,8 +115,8 @@ public record TaskCommands(TaskManager manager, TaskReads reads) {
     public RemovalResult cancelByKey(String task, TaskQuery.Key key) {
         Set<TaskState> states = EnumSet.complementOf(EnumSet.of(TaskState.SUCCEEDED, TaskState.CANCELLED));
         TaskFilter filter = new TaskFilter(task, states, key, null, false, null, null);
-        // The newest tasks are cancelled first, so the cancellation of a task that halts an ordered key starts no later
-        // task.
+        // The newest tasks are cancelled first, so the cancellation of a task that halts an ordered key usually
+        // starts no later task. A task whose row is locked is cancelled last.
         long cancelled = changeAllChunks(BulkChange.Action.CANCEL, filter);
         return countLeft(cancelled, filter, left -> !left.state().isFinished() || left.allowsCancel());
     }

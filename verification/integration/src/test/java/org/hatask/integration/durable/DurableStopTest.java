@@ -145,7 +145,15 @@ class DurableStopTest {
             JdbcTaskStore real = new JdbcTaskStore(
                     dataSource,
                     new JdbcStoreSettings(
-                            "desk", "ha_", "shop", 10_000, Duration.ofSeconds(30), false, Encryption.NONE, false, false));
+                            "desk",
+                            "ha_",
+                            "shop",
+                            10_000,
+                            Duration.ofSeconds(30),
+                            false,
+                            Encryption.NONE,
+                            false,
+                            false));
             real.afterPropertiesSet();
             FlakyStore line = new FlakyStore(real);
             Claims claims = new Claims(line.store());
