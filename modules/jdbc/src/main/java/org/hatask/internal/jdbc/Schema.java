@@ -88,11 +88,11 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
         int failures = 0;
         for (int found = storedVersion(connection.jdbc()); found < version; found = storedVersion(connection.jdbc())) {
             if (!initialize && !connection.dialect().isEmbedded()) {
-                if (found == 0 && (acceptsEmpty || !isFirstCheck)) {
+                if (isFirstCheck ? acceptsEmpty && found == 0 : found <= 0) {
                     break;
                 }
                 throw versionError(
-                        found == 0 ? "is missing or empty" : "has version " + found, SqlStates.MISSING_TABLE);
+                        found <= 0 ? "is missing or empty" : "has version " + found, SqlStates.MISSING_TABLE);
             }
             Duration usualTimeout = connection.networkTimeout();
             connection.setNetworkTimeout(SCRIPT_TIMEOUT);
@@ -121,7 +121,7 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
         Dialect.Scope lock = dialect.schemaLock(SCRIPT_TIMEOUT);
         SqlSession.execute(connection.jdbc(), lock.enter());
         try {
-            int next = storedVersion(connection.jdbc()) + 1;
+            int next = Math.max(0, storedVersion(connection.jdbc())) + 1;
             if (next > version) {
                 return false;
             }
@@ -139,10 +139,10 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
         }
     }
 
-    /** Returns the highest stored version, or 0. Throws if the tables are too new for this node. */
+    /** Returns the highest stored version, 0 for an empty table, or -1 for a missing one. Throws if the tables are too new for this node. */
     private int storedVersion(Connection connection) throws SQLException {
         TreeSet<Integer> versions = new TreeSet<>(List.of(0));
-        SqlSession.tryRun(connection, SqlStates::isMissingTable, any -> {
+        TreeSet<Integer> read = SqlSession.tryRun(connection, SqlStates::isMissingTable, any -> {
             try (Statement statement = connection.createStatement();
                     ResultSet rows = statement.executeQuery("SELECT version FROM " + prefix + "schema")) {
                 while (rows.next()) {
@@ -155,7 +155,7 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
             throw versionError(
                     "has the incompatible version " + versions.last() + " of a later release", WRONG_VERSION);
         }
-        return versions.last();
+        return read == null ? -1 : versions.last();
     }
 
     /** Throws a {@link SchemaException} if {@code ha_schema} lists only other versions. A test suite may have emptied the table. */
