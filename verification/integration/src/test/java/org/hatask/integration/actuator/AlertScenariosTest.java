@@ -57,9 +57,9 @@ class AlertScenariosTest {
             NODES.forEach(id -> cluster.add(id, chat.property()));
 
             // A task fails, and the webhook hangs at first.
-            chat.hangsOnce.set(true);
+            chat.hangOnceOn(FAILED);
             cluster.node("n2").bean(Jobs.class).mail();
-            await().atMost(Duration.ofMinutes(2)).untilFalse(chat.hangsOnce);
+            await().atMost(Duration.ofMinutes(2)).until(chat::hasHung);
             assertThat(cluster.node("n1").bean(Jobs.class).price().get()).isEqualTo(7);
             awaitSenders(chat, FAILED, "n1");
             assertThat(log).contains("no response within 10s").doesNotContain("secret-token");
@@ -71,9 +71,9 @@ class AlertScenariosTest {
 
             // The first member dies. The next one reports that, and stops while its request hangs.
             awaitOpenAlert(cluster);
-            chat.hangsOnce.set(true);
+            chat.hangOnceOn("left the cluster unexpectedly");
             cluster.kill("n1");
-            await().atMost(Duration.ofMinutes(2)).untilFalse(chat.hangsOnce);
+            await().atMost(Duration.ofMinutes(2)).until(chat::hasHung);
             cluster.stop("n2");
             assertThat(log).containsOnlyOnce("no response within 10s");
 

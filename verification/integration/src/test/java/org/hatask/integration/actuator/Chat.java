@@ -5,14 +5,15 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /** An HTTP server that records the texts of alerts. */
 final class Chat implements AutoCloseable {
 
-    /** While true, the next alert about the failed task gets no response, and resets this flag. Other nodes may post other alerts first. */
-    final AtomicBoolean hangsOnce = new AtomicBoolean();
+    /** The texts whose next message gets no response. Other nodes may post other alerts first. */
+    private final Set<String> hangsOn = ConcurrentHashMap.newKeySet();
 
     private final List<String> messages = new CopyOnWriteArrayList<>();
     private final HttpServer server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
@@ -23,7 +24,7 @@ final class Chat implements AutoCloseable {
                     .readTree(exchange.getRequestBody())
                     .path("text")
                     .asText();
-            boolean hangs = text.contains(AlertsTest.FAILED) && hangsOnce.getAndSet(false);
+            boolean hangs = hangsOn.removeIf(text::contains);
             if (!hangs) {
                 messages.add(text);
                 exchange.sendResponseHeaders(204, -1);
@@ -31,6 +32,15 @@ final class Chat implements AutoCloseable {
             }
         });
         server.start();
+    }
+
+    /** Leaves the next message that contains the text without a response. */
+    void hangOnceOn(String text) {
+        hangsOn.add(text);
+    }
+
+    boolean hasHung() {
+        return hangsOn.isEmpty();
     }
 
     String property() {
