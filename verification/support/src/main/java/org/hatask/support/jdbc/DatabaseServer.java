@@ -120,7 +120,9 @@ public final class DatabaseServer implements AutoCloseable {
                 "--encoding=UTF8",
                 "--locale=C",
                 "--no-sync");
-        Files.write(data.resolve("postgresql.conf"), List.of(settings), StandardOpenOption.APPEND);
+        // In a network namespace, a later setting may open the server to the attached hosts.
+        Files.write(data.resolve("postgresql.conf"), List.of(with(List.of("listen_addresses = '127.0.0.1'"), settings)), StandardOpenOption.APPEND);
+        Files.write(data.resolve("pg_hba.conf"), List.of("host all all samenet trust"), StandardOpenOption.APPEND);
         return startPostgreSql(directory, FreePorts.one(), durable);
     }
 
@@ -134,8 +136,6 @@ public final class DatabaseServer implements AutoCloseable {
                 directory.resolve("data").toString(),
                 "-p",
                 "" + port,
-                "-c",
-                "listen_addresses=127.0.0.1",
                 "-c",
                 "unix_socket_directories=",
                 "-c",

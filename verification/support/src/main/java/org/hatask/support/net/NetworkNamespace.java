@@ -18,6 +18,9 @@ import org.hatask.support.process.Programs;
  */
 public final class NetworkNamespace implements AutoCloseable {
 
+    /** Starts a command in a new, empty namespace. */
+    public static final List<String> LAUNCHER = List.of("unshare", "--net");
+
     private static final String FORWARD = "echo 1 > /proc/sys/net/ipv4/ip_forward";
 
     private final Path directory;
@@ -27,12 +30,21 @@ public final class NetworkNamespace implements AutoCloseable {
 
     /** Creates a namespace that forwards packets. Its processes log to the directory. */
     public NetworkNamespace(Path directory) {
+        this(directory, LAUNCHER, ProcessHandle.current());
+    }
+
+    /** @param outsider a process whose network must stay unchanged */
+    private NetworkNamespace(Path directory, List<String> launcher, ProcessHandle outsider) {
         this.directory = directory;
-        this.holder = JavaProcess.program(List.of("unshare", "--net", "sleep", "infinity"))
-                .start();
+        this.holder = JavaProcess.program(List.of("sleep", "infinity")).launcher(launcher).start();
         // Until unshare has run, a command would change the network of this machine.
-        holder.await("it has its own network", Duration.ofSeconds(30), this::isSeparate);
+        holder.await("it has its own network", Duration.ofSeconds(30), () -> isSeparateFrom(outsider));
         run("ip link set lo up && " + FORWARD);
+    }
+
+    /** Returns the namespace of this JVM, which must have been started with the {@link #LAUNCHER}. Its sockets reach the attached hosts. */
+    public static NetworkNamespace ofThisProcess(Path directory) {
+        return new NetworkNamespace(directory, List.of(), ProcessHandle.current().parent().orElseThrow());
     }
 
     /** Skips the test if programs or rights are missing. */
@@ -51,10 +63,10 @@ public final class NetworkNamespace implements AutoCloseable {
         }
     }
 
-    private boolean isSeparate() {
+    private boolean isSeparateFrom(ProcessHandle outsider) {
         try {
             return !Files.readSymbolicLink(Path.of("/proc/" + holder.pid() + "/ns/net"))
-                    .equals(Files.readSymbolicLink(Path.of("/proc/self/ns/net")));
+                    .equals(Files.readSymbolicLink(Path.of("/proc/" + outsider.pid() + "/ns/net")));
         } catch (IOException e) {
             return false;
         }
@@ -86,6 +98,11 @@ public final class NetworkNamespace implements AutoCloseable {
     public void addRule(String type, String hook, String rule) {
         run("nft 'add table test; add chain test %2$s { type %1$s hook %2$s priority 0; }; add rule test %2$s %3$s'"
                 .formatted(type, hook, rule));
+    }
+
+    /** Removes all rules. There must be at least one. */
+    public void removeRules() {
+        run("nft delete table test");
     }
 
     /** Starts a process in this namespace. The process is killed when the namespace is closed. */

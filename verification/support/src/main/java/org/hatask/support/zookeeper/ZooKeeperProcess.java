@@ -62,18 +62,22 @@ public final class ZooKeeperProcess implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        this.process = jvm.apply(JavaProcess.mainClass("org.apache.zookeeper.server.quorum.QuorumPeerMain")
+        this.process = jvm.apply(jvm(configuration)
                         .name(name)
-                        .lightweight()
                         .options(
-                                "-Djava.net.preferIPv4Stack=true",
                                 "-Dzookeeper.admin.enableServer=false",
                                 // Tests kill processes, not the machine, so the page cache is durable enough.
-                                "-Dzookeeper.forceSync=no",
-                                "-Dlogback.configurationFile=org/hatask/support/logback-quiet.xml")
-                        .arguments(configuration.toString())
+                                "-Dzookeeper.forceSync=no")
                         .logFile(directory.resolve(name + ".log")))
                 .build();
+    }
+
+    /** Describes the JVM of a server that has only the settings of this {@code zoo.cfg}. */
+    public static JavaProcess.Builder jvm(Path configuration) {
+        return JavaProcess.mainClass("org.apache.zookeeper.server.quorum.QuorumPeerMain")
+                .lightweight()
+                .options("-Djava.net.preferIPv4Stack=true", "-Dlogback.configurationFile=org/hatask/support/logback-quiet.xml")
+                .arguments(configuration.toString());
     }
 
     /** Returns the server's JVM, which the caller can start, pause, resume or kill. */
@@ -101,8 +105,13 @@ public final class ZooKeeperProcess implements AutoCloseable {
      * server is serving there.
      */
     public static String mode(int port) {
+        return mode(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+    }
+
+    /** Returns the {@linkplain #mode(int) mode} of the server at any address. */
+    public static String mode(InetSocketAddress address) {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), PROBE_TIMEOUT_MILLIS);
+            socket.connect(address, PROBE_TIMEOUT_MILLIS);
             socket.setSoTimeout(PROBE_TIMEOUT_MILLIS);
             socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII)
