@@ -57,6 +57,12 @@ final class Link {
     /** How long a peer may read nothing from a congested outbox before the link is closed. */
     static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
 
+    /** A call is followed by a ping if the link has received nothing for this time. So a busy or idle link sends no pings. */
+    static final Duration PING_AFTER = Duration.ofMillis(50);
+
+    /** How much longer than a round trip the response to a ping may take. Outlasts a usual garbage collection. */
+    static final Duration PING_TOLERANCE = Duration.ofMillis(150);
+
     private final Handshake.PeerId peer;
     private final boolean dialled;
     private final Wire wire;
@@ -83,6 +89,8 @@ final class Link {
     private final AtomicReference<@Nullable Reservation> reservedForIncomingFrame = new AtomicReference<>();
 
     private volatile long lastReceivedNanos;
+    private volatile long lastPingNanos;
+    private volatile long roundTripNanos;
     private volatile long lastUnstalledNanos;
     private volatile long lastUsedNanos;
     private volatile boolean goAwayAcknowledged;
@@ -145,6 +153,7 @@ final class Link {
         });
         this.createdNanos = nanoTime.getAsLong();
         this.lastReceivedNanos = createdNanos;
+        this.lastPingNanos = createdNanos;
         this.lastUnstalledNanos = createdNanos;
         this.lastUsedNanos = lastReceivedNanos;
     }
@@ -193,6 +202,7 @@ final class Link {
             }
             return;
         }
+        pingIfQuiet();
         // A response, or closing the link, removes the call before completing it. If the call is still pending in this
         // callback, the caller has therefore cancelled it or timed out, and the peer must be notified.
         call.outcome().whenComplete((outcome, error) -> {
@@ -207,6 +217,26 @@ final class Link {
                 }
             }
         });
+    }
+
+    private void pingIfQuiet() {
+        long now = nanoTime.getAsLong();
+        if (now - lastReceivedNanos > PING_AFTER.toNanos() && !isPingUnanswered()) {
+            lastPingNanos = now;
+            send(new Frame.Ping());
+        }
+    }
+
+    /** Any data answers a ping, because the pong may wait behind a large result. */
+    private boolean isPingUnanswered() {
+        return lastPingNanos - lastReceivedNanos > 0;
+    }
+
+    /** Returns whether the response to a ping is overdue. Unread data counts as a response. */
+    boolean isLate() {
+        return isPingUnanswered()
+                && nanoTime.getAsLong() - lastPingNanos > roundTripNanos + PING_TOLERANCE.toNanos()
+                && !wire.hasUnreadData();
     }
 
     private Outcome notQueued(Outbox.OfferResult offer) {
@@ -346,6 +376,8 @@ final class Link {
             lastPeerReport = heartbeat.report();
             context.listener().onReport(this, heartbeat.report());
             measureRoundTrip(heartbeat.timestamps());
+        } else if (frame instanceof Frame.Ping) {
+            send(new Frame.Pong());
         } else if (frame instanceof Frame.Poll) {
             if (statisticsRequested.compareAndSet(false, true)) {
                 context.listener().onPoll(this);
@@ -362,7 +394,7 @@ final class Link {
             outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()));
         } else if (frame instanceof Frame.GoAwayAck) {
             goAwayAcknowledged = true;
-        } else {
+        } else if (!(frame instanceof Frame.Pong)) {
             throw new MalformedFrameException("an unexpected frame");
         }
     }
@@ -586,7 +618,8 @@ final class Link {
         boolean isValidEcho = timestamps.echo() > 0 && timestamps.echo() <= now;
         long elapsed = now - timestamps.echo();
         if (isValidEcho && timestamps.held() >= 0 && timestamps.held() <= elapsed) {
-            context.listener().onRoundTrip(this, Duration.ofNanos(elapsed - timestamps.held()));
+            roundTripNanos = elapsed - timestamps.held();
+            context.listener().onRoundTrip(this, Duration.ofNanos(roundTripNanos));
         }
     }
 

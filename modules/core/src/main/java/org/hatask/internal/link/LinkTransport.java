@@ -193,6 +193,13 @@ public final class LinkTransport implements AutoCloseable {
         return peer == null || peer.isReachable(System.nanoTime());
     }
 
+    /** Returns whether the link for calls to the node has an overdue ping. The node is then <em>late</em>, until any data arrives. */
+    public boolean isLate(Node target) {
+        PeerLinks peer = registry.peers().get(PeerId.of(target));
+        Link link = peer == null ? null : peer.firstOpen();
+        return link != null && link.isLate();
+    }
+
     /** Returns whether waiting for the node is pointless, because no process listens at its address or the node is stopping. */
     public boolean isGone(Node target) {
         PeerLinks peer = registry.peers().get(PeerId.of(target));

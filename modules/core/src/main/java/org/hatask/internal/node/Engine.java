@@ -12,6 +12,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.hatask.internal.attempt.TaskCodec;
 import org.hatask.internal.attempt.TaskObserver;
+import org.hatask.internal.balance.LateNodeFilter;
 import org.hatask.internal.balance.LoadBalancerNodeChooser;
 import org.hatask.internal.balance.NodeChooser;
 import org.hatask.internal.balance.NodeLoads;
@@ -149,7 +150,7 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
 
         retryBudget = new RetryBudget(settings.retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
-        chooser = new LoadBalancerNodeChooser(this::findLoadBalancer);
+        chooser = new LateNodeFilter(new LoadBalancerNodeChooser(this::findLoadBalancer), transport::isLate);
         dispatcher = new Dispatcher(
                 cluster.state(),
                 executor,

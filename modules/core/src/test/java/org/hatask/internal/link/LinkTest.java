@@ -24,6 +24,8 @@ import org.hatask.internal.link.protocol.Handshake;
 import org.hatask.internal.link.protocol.NodeReport;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests one end of a link on a fake socket. */
 class LinkTest {
@@ -41,6 +43,9 @@ class LinkTest {
 
     private Runnable atEachLookAtTheClock = () -> {};
 
+    private long now;
+    private boolean hasUnreadData;
+
     private Link link() {
         Wire wire = new Wire() {
             @Override
@@ -56,6 +61,11 @@ class LinkTest {
             @Override
             public Executor thread() {
                 return Runnable::run;
+            }
+
+            @Override
+            public boolean hasUnreadData() {
+                return hasUnreadData;
             }
 
             @Override
@@ -83,7 +93,7 @@ class LinkTest {
                         TestNode.LONG_TIMEOUTS, new TestTasks.Codec(), tasks.receiver, new ServedCalls(), nobody),
                 () -> {
                     atEachLookAtTheClock.run();
-                    return System.nanoTime();
+                    return now;
                 });
     }
 
@@ -156,6 +166,66 @@ class LinkTest {
         assertThat(receiver.isOpen()).isTrue();
         assertThat(tasks.executed).extracting(Attempt::taskId).containsExactly("small", "last", "large");
         assertThat(tasks.cancelled).containsExactly("large#1");
+    }
+
+    private void callAfter(Duration time, Link link) {
+        now += time.toNanos();
+        link.call(PendingCall.of(sent.size(), TestTasks.attempt("t"), new byte[1]));
+    }
+
+    private static void receive(Link link, Frame frame) {
+        link.onMessage(ByteBuffer.wrap(FrameCodec.encode(frame)));
+    }
+
+    @Test
+    void onlyTheFirstCallOnAQuietLinkIsFollowedByAPing() {
+        Link link = link();
+
+        callAfter(Link.PING_AFTER, link);
+        callAfter(Duration.ofMillis(1), link);
+        callAfter(Duration.ofSeconds(1), link);
+
+        assertThat(sent)
+                .flatExtracting(this::open)
+                .hasExactlyElementsOfTypes(Frame.Call.class, Frame.Call.class, Frame.Ping.class, Frame.Call.class);
+    }
+
+    @Test
+    void theReadingThreadRespondsToAPing() {
+        receive(link(), new Frame.Ping());
+
+        assertThat(sent).flatExtracting(this::open).containsExactly(new Frame.Pong());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 200})
+    void aPeerIsLateAfterTheRoundTripAndTheToleranceUntilDataArrives(int roundTripMillis) {
+        Link link = link();
+        long roundTrip = Duration.ofMillis(roundTripMillis).toNanos();
+        now += roundTrip;
+        receive(link, new Frame.Heartbeat(NodeReport.capture(0, List.of()), new Frame.RoundTripTimestamps(1, 1, 0)));
+        callAfter(Duration.ofSeconds(1), link);
+
+        now += roundTrip + Link.PING_TOLERANCE.toNanos();
+        assertThat(link.isLate()).isFalse();
+        now++;
+        assertThat(link.isLate()).isTrue();
+
+        receive(link, new Frame.Pong());
+        now += Duration.ofSeconds(1).toNanos();
+        assertThat(link.isLate()).isFalse();
+        assertThat(link.isOpen()).isTrue();
+    }
+
+    @Test
+    void aPauseOfTheCallerMakesNoPeerLate() {
+        Link link = link();
+        callAfter(Duration.ofSeconds(1), link);
+
+        now += Duration.ofSeconds(1).toNanos();
+        hasUnreadData = true;
+
+        assertThat(link.isLate()).isFalse();
     }
 
     @Test
@@ -249,8 +319,8 @@ class LinkTest {
     void aCongestedLinkClosesOnlyWhenThePeerStopsReading() {
         Link link = congestedLink();
         long timeout = Link.STALL_TIMEOUT.toNanos();
-        link.closeIfStalled(System.nanoTime());
-        long later = System.nanoTime() + 2 * timeout;
+        link.closeIfStalled(now);
+        long later = now + 2 * timeout;
 
         underWay.remove().accept(null);
         link.closeIfStalled(later);

@@ -99,6 +99,12 @@ public sealed interface Frame {
      */
     record Fragment(boolean last, byte[] bytes) implements Frame {}
 
+    /** Requests a {@link Pong} at once. Follows a call on a quiet link, because the call's own response may take any time. */
+    record Ping() implements Frame {}
+
+    /** Responds to a {@link Ping}. Only its arrival matters. */
+    record Pong() implements Frame {}
+
     /** Requests a heartbeat and {@link Statistics}. Sent while an operator reads the cluster status. */
     record Poll() implements Frame {}
 

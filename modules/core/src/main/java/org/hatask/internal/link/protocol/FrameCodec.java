@@ -42,6 +42,8 @@ public final class FrameCodec {
     private static final byte WAITING = 16;
     private static final byte RECALL = 17;
     private static final byte RETURNED = 18;
+    private static final byte PING = 19;
+    private static final byte PONG = 20;
 
     /** The bytes of the length, the type and the correlation id. */
     static final int HEADER_LENGTH = 4 + 1 + 8;
@@ -112,6 +114,10 @@ public final class FrameCodec {
                     .toFrame(SIGNAL);
         } else if (frame instanceof Frame.Poll) {
             return out.toFrame(POLL);
+        } else if (frame instanceof Frame.Ping) {
+            return out.toFrame(PING);
+        } else if (frame instanceof Frame.Pong) {
+            return out.toFrame(PONG);
         }
         return out.toFrame(frame instanceof Frame.GoAway ? GO_AWAY : GO_AWAY_ACK);
     }
@@ -216,6 +222,8 @@ public final class FrameCodec {
             case GO_AWAY_ACK -> new Frame.GoAwayAck();
             case SIGNAL -> new Frame.Notice(decodeSignal(in));
             case POLL -> new Frame.Poll();
+            case PING -> new Frame.Ping();
+            case PONG -> new Frame.Pong();
             case STATISTICS -> new Frame.Statistics(readRemaining(in));
             case ASK -> new Frame.Ask(in.getLong());
             case WAITING -> new Frame.Waiting(in.getLong());

@@ -69,6 +69,7 @@ class FrameCodecTest {
         for (Refusal refusal : Refusal.values()) {
             frames.add(new Frame.Refused(3, refusal, 1234, "because"));
         }
+        frames.addAll(List.of(new Frame.Ping(), new Frame.Pong()));
         return frames;
     }
 
