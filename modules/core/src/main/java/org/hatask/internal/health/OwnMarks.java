@@ -54,6 +54,7 @@ public final class OwnMarks {
      *
      * @param attempts the open attempts of {@code MASTER} tasks
      * @param unfit why this node should get no work, or null
+     * @param isolated whether this node has no link to most of its peers
      * @param now the time in monotonic nanoseconds
      */
     public NodeMarks next(
@@ -62,6 +63,7 @@ public final class OwnMarks {
             List<OpenAttempt> attempts,
             boolean starting,
             @Nullable String unfit,
+            boolean isolated,
             long now) {
         String reason = unfit == null ? null : OneLine.of(unfit, MAX_REASON);
         if (reason == null) {
@@ -77,7 +79,7 @@ public final class OwnMarks {
                         .map(task -> "task " + task.getKey() + " " + task.getValue())
                         .findFirst()
                         .orElse(failure);
-        boolean backingOff = updateBackoff(cause != null, now);
+        boolean backingOff = updateBackoff(cause != null, now) || isolated;
         handsOver = cause != null
                 && view.members().stream()
                         .filter(node -> node.mayBecomeMaster() && !node.marks().avoidsMastership())

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.LinkReports;
@@ -23,6 +24,8 @@ import org.slf4j.LoggerFactory;
  * <p>At first, a wrong address looks like a crash. But a crashed node loses its membership after the session timeout. A
  * failure that lasts longer is therefore logged, and published in the coordination store. The unreachable node reads the
  * report there, which works without any link.
+ *
+ * <p>The reports also show a node that it is <em>isolated</em>: most of its peers could not call it if it became master.
  *
  * <p>The coordination thread checks once a second and owns the state. Other threads read an immutable result.
  */
@@ -47,6 +50,7 @@ public final class Reachability {
     private final Map<String, Long> failingSince = new HashMap<>();
 
     private volatile List<LinkProblem> problems = List.of();
+    private volatile boolean isolated;
 
     /**
      * Starts the checks, which stop with the coordination thread.
@@ -64,6 +68,11 @@ public final class Reachability {
     /** Returns the current problems, at most one for each unreachable node. Thread-safe. */
     public List<LinkProblem> problems() {
         return problems;
+    }
+
+    /** Returns whether this node should be only the last resort in elections. Thread-safe. */
+    public boolean isIsolated() {
+        return isolated;
     }
 
     private void check() {
@@ -105,14 +114,57 @@ public final class Reachability {
         }
         publish(lasting, others);
         others.stream()
-                .flatMap(dialler -> reports.of(dialler).stream()
-                        .flatMap(line -> FailedDial.parse(line).stream())
+                .flatMap(dialler -> failuresReportedBy(dialler)
                         .filter(failure -> failure.target().equals(self.incarnation()))
                         .map(failure -> describe(failure, dialler, self, true, view)))
                 .findFirst()
                 .ifPresent(found::add);
         logChanges(found, view);
         problems = List.copyOf(found);
+        verifyReports(self, others);
+        updateIsolation(self, others);
+    }
+
+    private Stream<FailedDial> failuresReportedBy(Node author) {
+        return reports.of(author).stream().flatMap(line -> FailedDial.parse(line).stream());
+    }
+
+    /**
+     * Tries all links of a reported node in both directions, because a node without calls dials only a few peers. If only the node's
+     * port is closed, its own links then carry the calls of all peers.
+     */
+    private void verifyReports(Node self, List<Node> others) {
+        Set<String> reported = others.stream()
+                .flatMap(this::failuresReportedBy)
+                .map(FailedDial::target)
+                .collect(Collectors.toSet());
+        boolean dialsAll = isolated || reported.contains(self.incarnation());
+        others.stream()
+                .filter(node -> dialsAll || reported.contains(node.incarnation()))
+                .forEach(transport::redial);
+    }
+
+    /**
+     * The isolation starts when the reporters without a link outnumber this node and its linked peers. So the reports of isolated nodes
+     * do not mark the healthy ones. Only links end the isolation, because a report also ends when its author stops or loses the
+     * store, which is just when an election follows.
+     */
+    private void updateIsolation(Node self, List<Node> others) {
+        List<Node> unlinked = others.stream().filter(node -> !transport.hasLink(node)).toList();
+        int linked = others.size() - unlinked.size();
+        List<String> reporters = unlinked.stream()
+                .filter(node -> failuresReportedBy(node).anyMatch(failure -> failure.target().equals(self.incarnation())))
+                .map(Node::id)
+                .toList();
+        boolean isOutnumbered = reporters.size() > linked + 1;
+        boolean hasEnoughLinks = linked > 0 && linked >= unlinked.stream().filter(Node::acceptsLinks).count();
+        if (!isolated && isOutnumbered) {
+            isolated = true;
+            log.info("Node {} has no link to {}. Until its links work, it is elected only as the last resort", self.id(), reporters);
+        } else if (isolated && !isOutnumbered && hasEnoughLinks) {
+            isolated = false;
+            log.info("Node {} has links again, and is no longer the last resort in elections", self.id());
+        }
     }
 
     private static List<Node> othersInRingOrder(ClusterView view) {

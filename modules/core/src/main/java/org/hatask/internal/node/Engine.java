@@ -142,12 +142,12 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
         // The executor starts a thread, so the actions that the application can make fail come first.
         executor = newExecutor(observer, tests, runHealth);
-        marks = new MarkPublisher(cluster, executor, runHealth, watchdog, this::tasks, context, idleSleep);
         loads = new NodeLoads(this::self, executor::inFlight, settings.link().heartbeatInterval(), System::nanoTime);
         memoryPort = network == null ? null : new MemoryPort(network);
         transport = newTransport(linkPort != null ? linkPort.connector() : Objects.requireNonNull(memoryPort));
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
+        marks = new MarkPublisher(cluster, executor, runHealth, watchdog, reachability, this::tasks, context, idleSleep);
 
         retryBudget = new RetryBudget(settings.retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
         chooser = new LateNodeFilter(new LoadBalancerNodeChooser(this::findLoadBalancer), transport::isLate);

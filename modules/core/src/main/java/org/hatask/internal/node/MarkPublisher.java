@@ -28,6 +28,7 @@ import org.hatask.internal.health.OwnMarks;
 import org.hatask.internal.health.StuckTaskWatchdog;
 import org.hatask.internal.health.Verdict;
 import org.hatask.internal.health.VisibleMark;
+import org.hatask.internal.link.Reachability;
 import org.hatask.internal.supervision.IdleSleep;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,6 +55,7 @@ public final class MarkPublisher {
     private final ClusterParts cluster;
     private final TaskExecutor executor;
     private final StuckTaskWatchdog watchdog;
+    private final Reachability reachability;
     private final Supplier<TaskRegistry> tasks;
     private final Verdict verdict;
     private final ConfigurableApplicationContext context;
@@ -76,12 +78,14 @@ public final class MarkPublisher {
             TaskExecutor executor,
             RunHealth runHealth,
             StuckTaskWatchdog watchdog,
+            Reachability reachability,
             Supplier<TaskRegistry> tasks,
             ConfigurableApplicationContext context,
             IdleSleep idleSleep) {
         this.cluster = cluster;
         this.executor = executor;
         this.watchdog = watchdog;
+        this.reachability = reachability;
         this.tasks = tasks;
         this.verdict = runHealth.verdict();
         this.context = context;
@@ -139,6 +143,7 @@ public final class MarkPublisher {
                 executor.attempts().openMasterAttempts(),
                 fitness.isStarting(),
                 stuck != null ? stuck : fitness.problem(now),
+                reachability.isIsolated(),
                 now);
         executor.drains().setHangingTasks(marks.tasksToHandOver());
         WorkReport work = ownWork;

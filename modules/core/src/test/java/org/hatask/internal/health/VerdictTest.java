@@ -105,7 +105,7 @@ class VerdictTest {
 
     private NodeMarks marksAfter(int seconds, @Nullable String unfit) {
         now += seconds * SECOND;
-        return marks.next(state.view(), List.of(any, master), open, false, unfit, now);
+        return marks.next(state.view(), List.of(any, master), open, false, unfit, false, now);
     }
 
     @Test

@@ -130,7 +130,7 @@ final class SimulatedNode implements HealthListener {
         String stuck = watchdog.state().unfit();
         String unfit = stuck != null ? stuck : member.unreadiness;
         NodeMarks next =
-                marks.next(view, cluster.tasks.all(), member.openMasterAttempts(), false, unfit, cluster.now());
+                marks.next(view, cluster.tasks.all(), member.openMasterAttempts(), false, unfit, false, cluster.now());
         if (!next.equals(view.self().marks()) || !ownWork.equals(view.self().work())) {
             member.publish(view.self().withMarks(next).withWork(ownWork));
         }
