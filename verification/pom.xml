@@ -71,6 +71,7 @@
         <module>compatibility/class-paths</module>
         <module>faults/sample-cluster</module>
         <module>faults/campaign</module>
+        <module>benchmarks</module>
       </modules>
     </profile>
     <!-- For .ci/test, and for the scripts of the fault campaign and the benchmarks. -->

@@ -16,6 +16,7 @@ import org.hatask.benchmarks.growth.CountingZooKeeper;
 import org.hatask.benchmarks.growth.GrowthBenchmark;
 import org.hatask.benchmarks.growth.NodeHostProcess;
 import org.hatask.benchmarks.local.LocalBenchmark;
+import org.hatask.benchmarks.machines.MachineDeathBenchmark;
 import org.hatask.benchmarks.masters.LedgerNode;
 import org.hatask.benchmarks.masters.MastersBenchmark;
 import org.hatask.benchmarks.slots.SlotsBenchmark;
@@ -41,6 +42,7 @@ public final class Benchmarks {
               arrays      CPU time of a round trip of a large array, compared with Java serialization over HTTP
               slots       a fan-out beside a weak node, while a node starts, and with empty methods over a slow link
               node-death  failed and delayed calls when one of three servers is killed
+              machines    failed and delayed requests when one of three machines dies, with ZooKeeper and PostgreSQL; needs root
               takeover    time without a master after the master is killed, frozen or stopped
               local       overhead of a call on the caller's own node, compared with a plain proxy (JMH)
               durable     throughput, latency, cost and failover of durable tasks, compared with db-scheduler, JobRunr, DBOS, Quartz
@@ -67,6 +69,7 @@ public final class Benchmarks {
                 case "arrays" -> ArraysBenchmark.run(new Arguments(rest));
                 case "slots" -> SlotsBenchmark.run(new Arguments(rest));
                 case "node-death" -> NodeDeathBenchmark.run(new Arguments(rest));
+                case "machines" -> MachineDeathBenchmark.run(new Arguments(rest));
                 case "durable" -> DurableBenchmark.run(new Arguments(rest));
                 case "chart" -> Chart.run(new Arguments(rest));
                 case "batch" -> BatchBenchmark.run(new Arguments(rest));

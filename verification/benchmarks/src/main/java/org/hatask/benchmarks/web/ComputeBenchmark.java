@@ -13,10 +13,11 @@ import java.util.concurrent.Executors;
 import org.apache.curator.test.TestingServer;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Benchmarks;
+import org.hatask.benchmarks.HttpLoad;
+import org.hatask.benchmarks.HttpLoad.Response;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
 import org.hatask.benchmarks.calls.ChildProcess;
-import org.hatask.benchmarks.web.HttpLoad.Response;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.FreePorts;
 
@@ -78,7 +79,7 @@ public final class ComputeBenchmark implements AutoCloseable {
 
     /** Returns a load on a page that needs a connection, but calls no task. */
     private HttpLoad otherPages() {
-        return new HttpLoad(threads, ports, "/" + WebNode.PLAIN + "/query/0");
+        return HttpLoad.onLoopback(threads, ports, "/" + WebNode.PLAIN + "/query/0");
     }
 
     private void measureFanOut(String scenario, List<String> beans, int calls) throws InterruptedException {

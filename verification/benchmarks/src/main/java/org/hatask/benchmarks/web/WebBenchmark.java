@@ -11,10 +11,11 @@ import java.util.stream.Collectors;
 import org.apache.curator.test.TestingServer;
 import org.hatask.benchmarks.Arguments;
 import org.hatask.benchmarks.Benchmarks;
+import org.hatask.benchmarks.HttpLoad;
+import org.hatask.benchmarks.HttpLoad.Response;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.Rounds;
 import org.hatask.benchmarks.calls.ChildProcess;
-import org.hatask.benchmarks.web.HttpLoad.Response;
 import org.hatask.support.TestZooKeeper;
 import org.hatask.support.process.FreePorts;
 
@@ -106,7 +107,7 @@ public final class WebBenchmark implements AutoCloseable {
     }
 
     private HttpLoad load(String bean, String method, int millis) {
-        return new HttpLoad(threads, ports, "/" + bean + "/" + method + "/" + millis);
+        return HttpLoad.onLoopback(threads, ports, "/" + bean + "/" + method + "/" + millis);
     }
 
     private void measure(String scenario, String bean, int steadySeconds) throws IOException, InterruptedException {
@@ -142,7 +143,7 @@ public final class WebBenchmark implements AutoCloseable {
     private List<Response> awaitFuturesOnEachNode(String bean) {
         List<Response> responses = new ArrayList<>();
         for (int port : ports) {
-            HttpLoad load = new HttpLoad(threads, List.of(port), "/" + bean + "/futuresOnMaster/1000");
+            HttpLoad load = HttpLoad.onLoopback(threads, List.of(port), "/" + bean + "/futuresOnMaster/1000");
             responses.addAll(load.send(1, 1).awaitResponses());
         }
         return responses;

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.hatask.HaException;
+import org.hatask.benchmarks.HttpLoad;
 import org.hatask.benchmarks.PostgreSql;
 import org.hatask.benchmarks.calls.ContenderProcess;
 import org.hatask.benchmarks.calls.WebApplication;
@@ -37,9 +38,6 @@ public final class WebNode {
 
     /** The name of the bean with the annotation. */
     static final String TASKS = "ha-task";
-
-    /** The response after a successful call. The response after a failed call is the name of the exception. */
-    static final String OK = "ok";
 
     private WebNode() {}
 
@@ -97,7 +95,7 @@ public final class WebNode {
                 case "query" -> work.query(millis);
                 default -> throw new IllegalArgumentException("'" + method + "' is not a known method.");
             }
-            return OK;
+            return HttpLoad.OK;
         }
 
         @ExceptionHandler({HaException.class, DataAccessException.class})
