@@ -13,10 +13,12 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.hatask.benchmarks.HttpLoad;
 import org.hatask.benchmarks.HttpLoad.Response;
 import org.hatask.benchmarks.machines.MachineNode.Page;
@@ -35,8 +37,8 @@ public final class Experiment {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int REQUESTS_PER_SECOND = 15;
 
-    /** Also outlasts the first session timeout of a restarted node, which behaves differently in elections. */
-    private static final Duration WARM_UP = Duration.ofSeconds(6);
+    /** How long the requests have their full rate before a fault. */
+    private static final Duration WARM_UP = Duration.ofSeconds(3);
 
     /** How long the requests continue after a recovery, in which a lease can still expire. */
     private static final Duration AFTERMATH = Duration.ofSeconds(4);
@@ -90,7 +92,7 @@ public final class Experiment {
         }
     }
 
-    private Observation play(Fault fault) throws IOException {
+    private Observation play(Fault fault) throws IOException, InterruptedException {
         TestMachine victim = cluster.arrange(fault.victim);
         CompletableFuture<Void> end = new CompletableFuture<>();
         Map<Page, CompletableFuture<List<Response>>> loads = startRequests(cluster.except(victim), end);
@@ -133,20 +135,27 @@ public final class Experiment {
                 violations);
     }
 
-    private Map<Page, CompletableFuture<List<Response>>> startRequests(List<TestMachine> targets, CompletableFuture<?> end) {
+    /** Returns when each page gets its full rate. */
+    private Map<Page, CompletableFuture<List<Response>>> startRequests(List<TestMachine> targets, CompletableFuture<?> end) throws InterruptedException {
         List<InetSocketAddress> addresses =
                 targets.stream().map(TestMachine::webAddress).toList();
         Map<Page, CompletableFuture<List<Response>>> loads = new EnumMap<>(Page.class);
-        for (Page page : Page.values()) {
-            if (page != Page.DURABLE || database != null) {
-                HttpLoad load = new HttpLoad(threads, addresses, "/" + page);
-                loads.put(page, CompletableFuture.supplyAsync(() -> sendUntil(end, load), threads));
-            }
+        List<Page> pages = Stream.of(Page.values()).filter(page -> page != Page.DURABLE || database != null).toList();
+        CountDownLatch fullRate = new CountDownLatch(pages.size());
+        for (Page page : pages) {
+            HttpLoad load = new HttpLoad(threads, addresses, "/" + page);
+            loads.put(page, CompletableFuture.supplyAsync(() -> sendUntil(end, load, fullRate), threads));
         }
+        fullRate.await();
         return loads;
     }
 
-    private static List<Response> sendUntil(CompletableFuture<?> end, HttpLoad load) {
+    private static List<Response> sendUntil(CompletableFuture<?> end, HttpLoad load, CountDownLatch fullRate) {
+        // New JVMs that share two cores could not take the full rate at once.
+        for (int rate = 1; rate < REQUESTS_PER_SECOND; rate *= 2) {
+            load.send(rate, 1).awaitResponses();
+        }
+        fullRate.countDown();
         while (!end.isDone()) {
             load.send(REQUESTS_PER_SECOND, 1);
         }

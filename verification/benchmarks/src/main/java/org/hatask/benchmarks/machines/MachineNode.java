@@ -20,6 +20,7 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.jdbc.metadata.DataSourcePoolMetadataProvidersConfiguration;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -34,15 +35,15 @@ import org.springframework.web.bind.annotation.RestController;
 /** The web application of a machine, with the default settings of Tomcat and HikariCP. The arguments are its properties. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({MachineNode.Calls.class, MachineNode.Receipts.class, MachineNode.Feed.class})
+@Import({MachineNode.Calls.class, MachineNode.Receipts.class, MachineNode.Feed.class, DataSourcePoolMetadataProvidersConfiguration.class})
 public class MachineNode {
 
     static final int PORT = 8080;
 
     private static final Duration CALL_TIME = Duration.ofMillis(20);
 
-    /** Long enough that each node usually runs a durable task when its machine dies. */
-    private static final Duration DURABLE_TASK_TIME = Duration.ofMillis(300);
+    /** Each node usually runs a durable task when its machine dies, and two nodes have enough slots for all. */
+    private static final Duration DURABLE_TASK_TIME = Duration.ofMillis(200);
 
     enum Page {
         WITHOUT_TASK,
