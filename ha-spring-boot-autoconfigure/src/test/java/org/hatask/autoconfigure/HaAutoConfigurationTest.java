@@ -8,6 +8,7 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.hatask.Balance;
 import org.hatask.HaCluster;
@@ -62,11 +63,13 @@ import org.springframework.cloud.loadbalancer.core.ReactorLoadBalancer;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory;
 import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Primary;
 import org.springframework.context.annotation.Scope;
 import org.springframework.context.annotation.ScopedProxyMode;
+import org.springframework.context.event.ApplicationContextEvent;
 import org.springframework.context.support.SimpleThreadScope;
 import reactor.core.publisher.Mono;
 
@@ -370,6 +373,24 @@ class HaAutoConfigurationTest {
         runner.withUserConfiguration(WithDesk.class, defaults, WithOwnStrategy.class)
                 .run(context -> assertThat(threeChoices(context.getBean(Engine.class), nodes))
                         .containsOnly(nodes.get(2)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(classes = {WithDesk.class, WithDefaultStrategy.class})
+    void theApplicationsListenersGetNoEventOfAnotherContextWhenANodeIsChosen(Class<?> application) {
+        List<Node> nodes = List.of(node("n1"), node("n2"), node("n3"));
+        List<ApplicationContext> sources = new CopyOnWriteArrayList<>();
+        runner.withUserConfiguration(WithDesk.class, application)
+                .withInitializer(context -> context.addApplicationListener(event -> {
+                    if (event instanceof ApplicationContextEvent ofContext) {
+                        sources.add(ofContext.getApplicationContext());
+                    }
+                }))
+                .run(context -> {
+                    assertThat(threeChoices(context.getBean(Engine.class), nodes))
+                            .containsExactlyInAnyOrderElementsOf(nodes);
+                    assertThat(sources).containsExactly(context.getSourceApplicationContext());
+                });
     }
 
     private static List<Node> threeChoices(Engine engine, List<Node> nodes) {

@@ -250,13 +250,14 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
     }
 
     /**
-     * Falls back to the default balancer if the application has disabled Spring Cloud LoadBalancer, or lacks spring-web,
-     * without which that library cannot create its context on Spring Boot 4.
+     * Lets Spring Cloud LoadBalancer create its child context only for a configuration of the application, because the
+     * application's listeners also receive the events of that context. On Spring Boot 4, the context needs spring-web.
      */
     private ReactiveLoadBalancer<ServiceInstance> findLoadBalancer() {
         LoadBalancerClientFactory factory =
                 context.getBeanProvider(LoadBalancerClientFactory.class).getIfAvailable();
         ReactiveLoadBalancer<ServiceInstance> configuredBalancer = factory == null
+                        || !isLoadBalancerConfigured()
                         || !ClassUtils.isPresent(
                                 "org.springframework.web.client.RestClient", Engine.class.getClassLoader())
                 ? null
@@ -267,13 +268,17 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
 
     /** Creates the load balancer now if the application has configured it, so that a mistake there stops the startup. */
     void checkLoadBalancer() {
+        if (isLoadBalancerConfigured()) {
+            findLoadBalancer();
+        }
+    }
+
+    private boolean isLoadBalancerConfigured() {
         long specifications = context.getBeanProvider(LoadBalancerClientSpecification.class).stream()
                 .filter(each -> CandidateSupplier.SERVICE_ID.equals(each.getName()))
                 .count();
         // One specification is HA Task's own.
-        if (specifications > 1) {
-            findLoadBalancer();
-        }
+        return specifications > 1;
     }
 
     /** Finds and checks the application's tasks and components. */
