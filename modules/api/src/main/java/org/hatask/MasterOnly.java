@@ -24,7 +24,8 @@ import java.lang.annotation.Target;
  * and the bean's group.
  *
  * <p>The bean exists on every node, except with {@code ha.standby=cold}. There, a promotion creates the bean and a demotion destroys it,
- * and a call on a backup node throws {@link StandbyException}.
+ * and a call on a backup node throws {@link StandbyException}. Otherwise the constructor and init methods such as
+ * {@code @PostConstruct} run on every node, so start threads in {@code start()}.
  *
  * <p>In a hand-over, running scheduled methods and listeners get half of the shutdown timeout, and are then interrupted. The bean has
  * stopped when these methods and {@code stop()} have returned and {@code isRunning()} is false. When the lease is lost, the bean is stopped

@@ -50,6 +50,10 @@ public record ComponentScanner(
                     new MasterOnlyValidator(beans)
                             .check(ComponentPostProcessor.publicName(name), type, beans.getMergedBeanDefinition(name));
                 }
+                // The property decides, because a standalone node of such an application has no cold standby.
+                if (type != null && !resolve("${ha.standby:}").strip().equalsIgnoreCase("cold")) {
+                    MasterOnlyValidator.warnIfOnlyInitialized(name, type, beans.getMergedBeanDefinition(name));
+                }
                 processor.requireGuard(name);
                 found.add(define(
                         ComponentPostProcessor.publicName(name),

@@ -3,19 +3,27 @@ package org.hatask.internal.masteronly;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.hatask.internal.codec.Supertypes;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.FactoryBean;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.CommandLineRunner;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.Lifecycle;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.event.GenericApplicationListener;
@@ -23,14 +31,18 @@ import org.springframework.context.event.SmartApplicationListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import org.springframework.util.StringUtils;
 
 /**
  * Rejects beans that do not support {@code @MasterOnly} at startup, with a reason and a remedy. Types of optional libraries are referenced by name.
  */
 record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
+
+    private static final Logger log = LoggerFactory.getLogger(MasterOnlyValidator.class);
 
     private static final String REMOVE_ANNOTATION_REMEDY =
             "Remove @MasterOnly from this bean, and mark the beans that contain the business logic instead.";
@@ -73,6 +85,15 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
             "holds configuration properties, which every node needs");
 
     private static final String PULSAR_LISTENER = "org.springframework.pulsar.annotation.PulsarListener";
+
+    private static final List<String> INIT_ANNOTATIONS =
+            List.of("jakarta.annotation.PostConstruct", "javax.annotation.PostConstruct");
+
+    /** The listener and handler annotations of Kafka, JMS and RabbitMQ are all annotated with {@code MessageMapping}. */
+    private static final List<String> WORK_ANNOTATIONS = List.of(
+            Scheduled.class.getName(),
+            EventListener.class.getName(),
+            "org.springframework.messaging.handler.annotation.MessageMapping");
 
     /**
      * Validates a marked bean.
@@ -117,6 +138,31 @@ record MasterOnlyValidator(ConfigurableListableBeanFactory beans) {
         checkDeclaresNoBeans(name, type);
         checkNoPulsarListeners(name, type);
         checkEventListeners(name, type);
+    }
+
+    /** Warns about a bean that can start its work only in an init method. Such a method may also be harmless. */
+    static void warnIfOnlyInitialized(String name, Class<?> type, BeanDefinition definition) {
+        boolean hasInitMethod = StringUtils.hasText(definition.getInitMethodName())
+                || InitializingBean.class.isAssignableFrom(type)
+                || SmartInitializingSingleton.class.isAssignableFrom(type)
+                || hasAnnotation(type, INIT_ANNOTATIONS);
+        if (hasInitMethod
+                && !Lifecycle.class.isAssignableFrom(type)
+                && !ApplicationListener.class.isAssignableFrom(type)
+                && !hasAnnotation(type, WORK_ANNOTATIONS)) {
+            log.warn(
+                    "The @MasterOnly bean '{}' has an init method, such as @PostConstruct, but no lifecycle, schedule"
+                            + " or listener. The init method and the work that it starts run on every node. {}",
+                    name,
+                    LIFECYCLE_REMEDY);
+        }
+    }
+
+    /** Returns whether the class or one of its methods has one of the annotations. */
+    private static boolean hasAnnotation(Class<?> type, List<String> annotations) {
+        return Stream.concat(Stream.of(type), Stream.of(ReflectionUtils.getAllDeclaredMethods(type)))
+                .map(element -> MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY))
+                .anyMatch(found -> annotations.stream().anyMatch(found::isPresent));
     }
 
     private static void checkEventListeners(String name, Class<?> type) {
