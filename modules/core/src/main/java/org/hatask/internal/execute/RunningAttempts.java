@@ -14,6 +14,7 @@ import java.util.function.BinaryOperator;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.hatask.TaskContext;
 import org.hatask.internal.attempt.Attempt;
 import org.hatask.internal.attempt.Outcome;
 import org.hatask.internal.attempt.Refusal;
@@ -45,6 +46,13 @@ public final class RunningAttempts {
 
     RunningAttempts(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
+    }
+
+    /** Sets the interrupt flag again if the current thread runs the method of a stopped attempt. */
+    public static void restoreInterrupt() {
+        if (TaskContext.find().orElse(null) instanceof RunningAttempt attempt) {
+            attempt.stopState().restoreInterrupt();
+        }
     }
 
     /** Returns the live set, which the caller must not change. */

@@ -18,6 +18,7 @@ import org.hatask.TaskStep;
 import org.hatask.internal.cluster.FenceFloors;
 import org.hatask.internal.cluster.Mastership;
 import org.hatask.internal.cluster.Partition;
+import org.hatask.internal.execute.RunningAttempts;
 import org.hatask.internal.execute.StopCallbacks;
 import org.jspecify.annotations.NonNull;
 import org.jspecify.annotations.Nullable;
@@ -80,13 +81,31 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
         try {
             return call(invocation);
         } finally {
+            boolean clearsFlag;
             synchronized (this) {
                 invocations.remove(thread);
-                if (!invocations.contains(thread) && interrupted.remove(thread)) {
+                clearsFlag = !invocations.contains(thread) && interrupted.remove(thread);
+                if (clearsFlag) {
                     Thread.interrupted(); // The thread belongs to the application, and continues with other work.
                 }
                 completeIfIdle();
             }
+            // The task or the bean that has published the event shares the flag, and may have been stopped too.
+            if (TaskContext.find().orElse(null) instanceof ComponentRun publisher) {
+                publisher.restoreInterrupt(thread, clearsFlag);
+            } else {
+                RunningAttempts.restoreInterrupt();
+            }
+        }
+    }
+
+    /**
+     * Sets the flag again after a listener, if this run has been stopped. Only the interrupts of invocations are
+     * recorded. In {@code start()} and on the bean's own threads, a cleared flag counts as meant for this run.
+     */
+    private synchronized void restoreInterrupt(Thread thread, boolean wasCleared) {
+        if (invocations.contains(thread) ? interrupted.contains(thread) : (wasCleared && isCancelled())) {
+            thread.interrupt();
         }
     }
 
