@@ -37,8 +37,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Any exception is allowed where an exception is declared. A class is <em>foreign</em> if it belongs to neither the
  * JDK, the application nor the signature. The fields of a foreign exception are <em>restricted</em>: their declared
- * types allow no further classes, except enums, subclasses of Spring's {@code ProblemDetail} and
- * {@link #LIBRARY_VALUES}.
+ * types allow no further classes, except enums in the package of the declared type, subclasses of Spring's
+ * {@code ProblemDetail} and {@link #LIBRARY_VALUES}.
  */
 final class AllowedClasses implements ClassRules {
 
@@ -51,6 +51,9 @@ final class AllowedClasses implements ClassRules {
     private static final Pattern CLASS_NAME = Pattern.compile("[\\p{L}\\p{N}_$.\\-]{1,300}");
 
     private static final Pattern SHORT_NAME = Pattern.compile("\\w{1,300}");
+
+    /** Group 1 is the organization: {@code com.acme} in {@code com.acme.shop}, and {@code acme} in {@code acme.shop}. */
+    private static final Pattern ORGANIZATION = Pattern.compile("((?:[a-z]{2,3}\\.)?[^.]+).*");
 
     private static final String PROBLEM_DETAIL = "org.springframework.http.ProblemDetail";
 
@@ -146,6 +149,14 @@ final class AllowedClasses implements ClassRules {
     @Override
     public boolean isForeignException(Class<?> type) {
         return category(type) == ClassCategory.FOREIGN_EXCEPTION;
+    }
+
+    /** Returns whether the class is a foreign exception of the application's organization. Decides only about a warning. */
+    boolean isSharedException(Class<?> type) {
+        return isForeignException(type)
+                && applicationPackages.stream()
+                        .map(root -> ORGANIZATION.matcher(root).replaceFirst("$1") + ".")
+                        .anyMatch(type.getName()::startsWith);
     }
 
     @Override
@@ -309,7 +320,7 @@ final class AllowedClasses implements ClassRules {
 
     /** Returns whether a restricted field may hold an instance of this foreign class. */
     private static boolean isPlainData(Class<?> declared, Class<?> type) {
-        return type.isEnum() ? type == declared : isProblemDetail(declared) && declared.isAssignableFrom(type);
+        return type.isEnum() ? covers(declared, type) : isProblemDetail(declared) && declared.isAssignableFrom(type);
     }
 
     /** Libraries extend this class of Spring, and an {@code ErrorResponseException} is unusable without its body. */

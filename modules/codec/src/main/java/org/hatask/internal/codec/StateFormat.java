@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
@@ -34,6 +35,7 @@ import org.hatask.internal.codec.format.ExceptionWritePlan;
 import org.hatask.internal.codec.format.ExpandedSize;
 import org.hatask.internal.codec.format.ForwardReference;
 import org.hatask.internal.codec.format.RawArrays;
+import org.hatask.internal.codec.format.StateField;
 import org.hatask.internal.codec.format.StateReader;
 import org.hatask.internal.codec.format.StateWriter;
 import org.hatask.internal.codec.format.ValueCodecException;
@@ -43,6 +45,7 @@ import org.hatask.internal.codec.jdk.JdkTypes;
 import org.hatask.internal.codec.jdk.JdkValues;
 import org.hatask.internal.codec.jdk.ScalarShape;
 import org.jspecify.annotations.Nullable;
+import org.springframework.core.log.LogAccessor;
 
 /**
  * Serializes the arguments, results and exceptions of tasks, for other nodes and for the task store. Values are written
@@ -52,6 +55,8 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class StateFormat {
+
+    private static final LogAccessor log = new LogAccessor(StateFormat.class);
 
     /** The maximum length of a JSON member name, in characters. */
     static final int MAX_NAME_LENGTH = 50_000;
@@ -68,6 +73,7 @@ public final class StateFormat {
     private final Collection<String> packages;
     private final int maxLength;
     private final Predicate<Object> isBean;
+    private final Set<String> fieldsWithWarning = ConcurrentHashMap.newKeySet();
 
     /**
      * Creates a format.
@@ -235,7 +241,21 @@ public final class StateFormat {
          *     as too expensive
          */
         public byte[] write(@Nullable Object... values) throws ValueCodecException {
-            return writeUntilAcceptable(values, null, problem -> {});
+            return writeUntilAcceptable(values, null, this::warnOfOmission);
+        }
+
+        /** Leaves out the problem's message, which may contain a value. */
+        private void warnOfOmission(ValueCodecException problem) {
+            StateField field = problem.omittableField(true);
+            if (field == null || isForStore || !allowed.isSharedException(field.declaringClass())) {
+                return;
+            }
+            String name = field.declaringClass().getName() + "." + field.name();
+            if (fieldsWithWarning.add(name)) {
+                log.warn("The field " + name + " of an exception cannot be copied, so it arrives as null or incomplete."
+                        + " Add the packages of the exception and of the field's value with @AutoConfigurationPackage,"
+                        + " or make the field transient. This is logged once for each field");
+            }
         }
 
         /**
@@ -248,11 +268,13 @@ public final class StateFormat {
         public byte[] writeLeniently(
                 UnaryOperator<Object> substitute, Consumer<String> onOmission, @Nullable Object... values)
                 throws ValueCodecException {
-            return writeUntilAcceptable(values, substitute, onOmission);
+            return writeUntilAcceptable(values, substitute, problem -> onOmission.accept(problem.getMessage()));
         }
 
         private byte[] writeUntilAcceptable(
-                @Nullable Object[] values, @Nullable UnaryOperator<Object> substitute, Consumer<String> onOmission)
+                @Nullable Object[] values,
+                @Nullable UnaryOperator<Object> substitute,
+                Consumer<ValueCodecException> onOmission)
                 throws ValueCodecException {
             ExceptionWritePlan plan = new ExceptionWritePlan(type -> isForStore && allowed.belongsToLibrary(type));
             while (true) {
@@ -262,7 +284,7 @@ public final class StateFormat {
                 } catch (IOException | RuntimeException | LinkageError | StackOverflowError e) {
                     ValueCodecException problem = translate(e);
                     if (plan.omit(problem)) {
-                        onOmission.accept(problem.getMessage());
+                        onOmission.accept(problem);
                         continue;
                     }
                     throw problem;

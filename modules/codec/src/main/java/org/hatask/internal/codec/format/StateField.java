@@ -87,7 +87,7 @@ public final class StateField {
         return name.getValue();
     }
 
-    Class<?> declaringClass() {
+    public Class<?> declaringClass() {
         return field.getDeclaringClass();
     }
 

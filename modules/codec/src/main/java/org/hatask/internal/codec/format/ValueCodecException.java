@@ -46,8 +46,7 @@ public final class ValueCodecException extends IOException {
     }
 
     /** Returns the field without which writing may succeed, or null if the problem is not in a field of an exception. */
-    @Nullable
-    StateField omittableField(boolean wholeField) {
+    public @Nullable StateField omittableField(boolean wholeField) {
         return wholeField ? exceptionField : innermostField;
     }
 
