@@ -8,6 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.framework.api.ACLProvider;
+import org.apache.curator.framework.recipes.leader.LeaderLatch;
 import org.apache.curator.framework.state.ConnectionState;
 import org.apache.curator.framework.state.SessionConnectionStateErrorPolicy;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
@@ -73,6 +74,7 @@ public final class ZooKeeperStore extends AbstractCoordinationStore implements C
 
     public ZooKeeperStore(ZooKeeperSettings settings) {
         super(new StorePaths(settings.cluster()), new CoordinationProblems(settings.cluster(), System::nanoTime));
+        warnIfOldCurator(LeaderLatch.class.getPackage());
         this.settings = settings;
         this.grantedTimeout = settings.sessionTimeout();
         this.stateSince = loop.now();
@@ -81,6 +83,17 @@ public final class ZooKeeperStore extends AbstractCoordinationStore implements C
         this.client = newClient();
         client.getConnectionStateListenable().addListener(clientMonitor);
         client.getConnectionStateListenable().addListener((ignored, newState) -> onConnectionState(newState));
+    }
+
+    /** Checks the title too, because a merged jar gives each package the version of the application. */
+    static void warnIfOldCurator(Package recipes) {
+        String version = String.valueOf(recipes.getImplementationVersion());
+        if ("Curator Recipes".equals(recipes.getImplementationTitle()) && version.matches("([0-4]|5\\.[0-7])\\..*")) {
+            log.warn(
+                    "The application has Curator {}, whose election can have two leaders. Use Curator 5.8 or newer:"
+                            + " import org.hatask:ha-bom in your dependency management, before other BOMs",
+                    version);
+        }
     }
 
     private CuratorFramework newClient() {
