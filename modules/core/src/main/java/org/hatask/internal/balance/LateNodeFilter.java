@@ -16,10 +16,10 @@ public record LateNodeFilter(NodeChooser balancer, Predicate<Node> isLate) imple
 
     @Override
     public Optional<Node> choose(TaskDefinition task, @Nullable String key, List<Node> candidates) {
-        List<Node> prompt = task.placement().takesAnyNode() ? RoleRouter.filter(candidates, isLate.negate()) : candidates;
-        if (prompt.isEmpty() || prompt.size() == candidates.size()) {
+        List<Node> responsive = task.placement().takesAnyNode() ? RoleRouter.filter(candidates, isLate.negate()) : candidates;
+        if (responsive.isEmpty() || responsive.size() == candidates.size()) {
             return balancer.choose(task, key, candidates);
         }
-        return balancer.choose(task, key, prompt).or(() -> balancer.choose(task, key, candidates));
+        return balancer.choose(task, key, responsive).or(() -> balancer.choose(task, key, candidates));
     }
 }

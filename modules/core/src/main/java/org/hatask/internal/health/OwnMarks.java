@@ -54,7 +54,7 @@ public final class OwnMarks {
      *
      * @param attempts the open attempts of {@code MASTER} tasks
      * @param unfit why this node should get no work, or null
-     * @param isolated whether this node has no link to most of its peers
+     * @param isolated whether this node is cut off from more than half of the members
      * @param now the time in monotonic nanoseconds
      */
     public NodeMarks next(

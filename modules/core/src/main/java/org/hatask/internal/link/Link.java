@@ -378,6 +378,8 @@ final class Link {
             measureRoundTrip(heartbeat.timestamps());
         } else if (frame instanceof Frame.Ping) {
             send(new Frame.Pong());
+        } else if (frame instanceof Frame.Pong) {
+            // The arrival is already recorded.
         } else if (frame instanceof Frame.Poll) {
             if (statisticsRequested.compareAndSet(false, true)) {
                 context.listener().onPoll(this);
@@ -394,7 +396,7 @@ final class Link {
             outbox.offerAfterLastCall(FrameCodec.encode(new Frame.GoAwayAck()));
         } else if (frame instanceof Frame.GoAwayAck) {
             goAwayAcknowledged = true;
-        } else if (!(frame instanceof Frame.Pong)) {
+        } else {
             throw new MalformedFrameException("an unexpected frame");
         }
     }

@@ -3,11 +3,12 @@ package org.hatask.internal.link;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.hatask.internal.cluster.ClusterState;
 import org.hatask.internal.cluster.ClusterView;
 import org.hatask.internal.cluster.LinkReports;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * failure that lasts longer is therefore logged, and published in the coordination store. The unreachable node reads the
  * report there, which works without any link.
  *
- * <p>The reports also show a node that it is <em>isolated</em>: most of its peers could not call it if it became master.
+ * <p>A node is <em>isolated</em> if such failures leave it without a link to more than half of the members that accept links.
  *
  * <p>The coordination thread checks once a second and owns the state. Other threads read an immutable result.
  */
@@ -94,6 +95,7 @@ public final class Reachability {
         others.stream().filter(Node::acceptsLinks).findFirst().ifPresent(transport::redial);
         List<LinkProblem> found = new ArrayList<>();
         List<String> lasting = new ArrayList<>();
+        Set<String> failingPeers = new HashSet<>();
         Map<String, Long> earlier = Map.copyOf(failingSince);
         failingSince.clear();
         for (Node target : others) {
@@ -107,61 +109,51 @@ public final class Reachability {
                 found.add(describe(failure, self, target, alive, view));
                 if (alive) {
                     lasting.add(failure.format());
+                    failingPeers.add(target.id());
                 }
                 // Only another dial shows that the problem is solved.
                 transport.redial(target);
             }
         }
         publish(lasting, others);
-        others.stream()
-                .flatMap(dialler -> failuresReportedBy(dialler)
-                        .filter(failure -> failure.target().equals(self.incarnation()))
-                        .map(failure -> describe(failure, dialler, self, true, view)))
-                .findFirst()
-                .ifPresent(found::add);
+        List<LinkProblem> reported = new ArrayList<>();
+        for (Node dialler : others) {
+            findReport(dialler, self).ifPresent(failure -> {
+                reported.add(describe(failure, dialler, self, true, view));
+                failingPeers.add(dialler.id());
+            });
+        }
+        reported.stream().findFirst().ifPresent(found::add);
+        if (isolated || !reported.isEmpty()) {
+            // A node without calls dials only a few peers. If only its port is closed, these links carry their calls.
+            others.forEach(transport::redial);
+        }
+        updateIsolation(self, others, failingPeers);
         logChanges(found, view);
         problems = List.copyOf(found);
-        verifyReports(self, others);
-        updateIsolation(self, others);
     }
 
-    private Stream<FailedDial> failuresReportedBy(Node author) {
-        return reports.of(author).stream().flatMap(line -> FailedDial.parse(line).stream());
-    }
-
-    /**
-     * Tries all links of a reported node in both directions, because a node without calls dials only a few peers. If only the node's
-     * port is closed, its own links then carry the calls of all peers.
-     */
-    private void verifyReports(Node self, List<Node> others) {
-        Set<String> reported = others.stream()
-                .flatMap(this::failuresReportedBy)
-                .map(FailedDial::target)
-                .collect(Collectors.toSet());
-        boolean dialsAll = isolated || reported.contains(self.incarnation());
-        others.stream()
-                .filter(node -> dialsAll || reported.contains(node.incarnation()))
-                .forEach(transport::redial);
+    private Optional<FailedDial> findReport(Node dialler, Node target) {
+        return reports.of(dialler).stream()
+                .flatMap(line -> FailedDial.parse(line).stream())
+                .filter(failure -> failure.target().equals(target.incarnation()))
+                .findFirst();
     }
 
     /**
-     * The isolation starts when the reporters without a link outnumber this node and its linked peers. So the reports of isolated nodes
-     * do not mark the healthy ones. Only links end the isolation, because a report also ends when its author stops or loses the
-     * store, which is just when an election follows.
+     * Requires a majority, so that the reports of isolated nodes do not mark the healthy ones. Only links end the isolation, because a
+     * report also ends when its author stops or loses the store, which is just when an election follows.
+     *
+     * @param failingPeers the ids of the peers to which or from which the dials keep failing
      */
-    private void updateIsolation(Node self, List<Node> others) {
-        List<Node> unlinked = others.stream().filter(node -> !transport.hasLink(node)).toList();
-        int linked = others.size() - unlinked.size();
-        List<String> reporters = unlinked.stream()
-                .filter(node -> failuresReportedBy(node).anyMatch(failure -> failure.target().equals(self.incarnation())))
-                .map(Node::id)
-                .toList();
-        boolean isOutnumbered = reporters.size() > linked + 1;
-        boolean hasEnoughLinks = linked > 0 && linked >= unlinked.stream().filter(Node::acceptsLinks).count();
-        if (!isolated && isOutnumbered) {
+    private void updateIsolation(Node self, List<Node> others, Set<String> failingPeers) {
+        List<Node> peers = others.stream().filter(Node::acceptsLinks).toList();
+        List<String> unlinked = peers.stream().filter(peer -> !transport.hasLink(peer)).map(Node::id).toList();
+        List<String> cutOff = unlinked.stream().filter(failingPeers::contains).toList();
+        if (!isolated && cutOff.size() * 2 > peers.size() + 1) {
             isolated = true;
-            log.info("Node {} has no link to {}. Until its links work, it is elected only as the last resort", self.id(), reporters);
-        } else if (isolated && !isOutnumbered && hasEnoughLinks) {
+            log.info("Node {} has no link to {}. Until its links work, it is elected only as the last resort", self.id(), cutOff);
+        } else if (isolated && !peers.isEmpty() && unlinked.size() * 2 <= peers.size()) {
             isolated = false;
             log.info("Node {} has links again, and is no longer the last resort in elections", self.id());
         }

@@ -218,7 +218,7 @@ class LinkTest {
     }
 
     @Test
-    void aPauseOfTheCallerMakesNoPeerLate() {
+    void aPeerIsNotLateWhileItsDataIsUnread() {
         Link link = link();
         callAfter(Duration.ofSeconds(1), link);
 
