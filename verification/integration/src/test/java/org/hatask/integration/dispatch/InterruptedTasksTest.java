@@ -213,6 +213,20 @@ class InterruptedTasksTest {
         return nodes.master().bean(TaskManager.class).reads().find(id).orElseThrow();
     }
 
+    private static void killThreeNodesOf(String id, String job) {
+        for (int start = 1; start <= 3; start++) {
+            String node = nodeOfStart(start, job);
+            nodes.kill(node);
+            nodes.restart(node);
+            if (start == 2) {
+                await().until(() -> record(id).nodeDeaths() == 2);
+                TaskRecord task = record(id);
+                assertThat(task.dueAt()).isEqualTo(task.attempts().get(1).endedAt().plusSeconds(60));
+                nodes.master().bean(HaTasks.class).runNow(id);
+            }
+        }
+    }
+
     private static TaskRecord awaitState(String id, TaskState state) {
         await().untilAsserted(() -> assertThat(record(id).state()).isEqualTo(state));
         return record(id);
@@ -336,11 +350,7 @@ class InterruptedTasksTest {
     void aDurableTaskWhoseDirectCallLosesItsNodeStartsAgainUpToTheParkingLimit() {
         String id = submit("jobs.wrapping", "callee");
 
-        for (int start = 1; start <= 3; start++) {
-            String node = nodeOfStart(start, "callee");
-            nodes.kill(node);
-            nodes.restart(node);
-        }
+        killThreeNodesOf(id, "callee");
 
         assertThat(awaitState(id, TaskState.PARKED).attempts())
                 .extracting(TaskAttempt::end)
@@ -400,11 +410,7 @@ class InterruptedTasksTest {
     void aTaskThatIsOnThreeNodesWhenTheyDieIsParked() {
         String id = submit("jobs.plain", "poison");
 
-        for (int start = 1; start <= 3; start++) {
-            String node = nodeOfStart(start, "poison");
-            nodes.kill(node);
-            nodes.restart(node);
-        }
+        killThreeNodesOf(id, "poison");
 
         assertThat(awaitState(id, TaskState.PARKED).failure().kind()).isEqualTo(TaskFailure.Kind.PARKED);
     }

@@ -122,6 +122,11 @@ class CrashingTaskTest {
         cluster.restart("n1");
     }
 
+    private void endWaitAfterSecondCrash(String id) {
+        await().atMost(LONG).until(() -> reads().find(id).orElseThrow().nodeDeaths() == 2);
+        tasks().runNow(id);
+    }
+
     @AfterEach
     void forget() {
         RUNNING.clear();
@@ -150,6 +155,7 @@ class CrashingTaskTest {
         await().atMost(LONG).until(() -> RUNNING.size() == 5);
         crash();
 
+        endWaitAfterSecondCrash(suspect);
         // Either side may be claimed first.
         await().atMost(LONG).until(() -> RUNNING.containsKey("rollback") || RUNNING.size() == 4);
         boolean suspectRuns = RUNNING.containsKey("rollback");
@@ -180,6 +186,7 @@ class CrashingTaskTest {
             crash();
         }
 
+        ids.forEach(this::endWaitAfterSecondCrash);
         for (int turn = 0; turn < ids.size(); turn++) {
             await().atMost(LONG).until(() -> !RUNNING.isEmpty());
             assertThat(RUNNING).hasSize(1);

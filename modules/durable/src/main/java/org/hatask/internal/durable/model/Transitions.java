@@ -23,6 +23,9 @@ public final class Transitions {
     /** Ends a task that advances a little in each attempt, and then crashes its node. */
     private static final int MAX_LOST_ADVANCING = 10;
 
+    /** Lets the dead nodes return before a task that may have crashed two of them reaches a third. */
+    private static final Duration WAIT_AFTER_SECOND_DEATH = Duration.ofMinutes(1);
+
     private Transitions() {}
 
     /**
@@ -166,6 +169,9 @@ public final class Transitions {
                 draft.endClaim(TaskState.PARKED, now);
             } else {
                 continueOrFail(task, draft, now, reason);
+                if (countsAsDeath && draft.nodeDeaths > 1 && draft.state == TaskState.PENDING) {
+                    draft.endClaim(TaskState.PENDING, now.plus(WAIT_AFTER_SECOND_DEATH));
+                }
             }
         });
     }
@@ -203,7 +209,8 @@ public final class Transitions {
 
     /**
      * Records that the task did not kill the node of this attempt, because the node is shutting down or has survived the loss of its lease.
-     * Reverts a node death that was already counted. A task that was parked for that death becomes PENDING again.
+     * Reverts a node death that was already counted. A task that was parked for that death becomes PENDING again, and a
+     * task that waits because of that death becomes due.
      *
      * @return the given record if there is nothing to change
      */
@@ -221,6 +228,12 @@ public final class Transitions {
             if (attempt.end() != null) {
                 draft.lostAdvancing.remove(Integer.valueOf(number));
                 draft.nodeDeaths = task.lostAdvancing().isEmpty() ? task.nodeDeaths() - 1 : recountDeaths(draft);
+            }
+            Instant lostAt = Objects.requireNonNull(task.lastAttempt()).endedAt();
+            if (task.state() == TaskState.PENDING
+                    && draft.nodeDeaths <= 1
+                    && task.dueAt().minus(WAIT_AFTER_SECOND_DEATH).equals(lostAt)) {
+                draft.endClaim(TaskState.PENDING, lostAt);
             }
             if (task.state() == TaskState.PARKED
                     && draft.nodeDeaths < task.nodeDeaths()

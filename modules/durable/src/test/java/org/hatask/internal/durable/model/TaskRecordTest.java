@@ -357,6 +357,30 @@ class TaskRecordTest {
     }
 
     @Test
+    void aTaskWaitsAMinuteAfterItsSecondDeathUnlessItHasAdvancedOrItsNodeWasStopping() {
+        TaskRecord once = Transitions.markLost(running(1), LATER, "died", 3);
+        TaskRecord twice = Transitions.markLost(restarted(once), LATER, "died", 3);
+        TaskRecord advanced = Transitions.markLostAdvancing(restarted(once), LATER, "died", 3);
+        TaskRecord stopped = Transitions.markLost(Transitions.excuseAttempt(restarted(twice), 3), LATER, "killed", 3);
+
+        assertThat(twice.dueAt()).isEqualTo(LATER.plusSeconds(60));
+        assertThat(List.of(once, advanced, stopped)).allMatch(task -> task.isDue(LATER));
+    }
+
+    @Test
+    void aNodeThatHasSurvivedEndsTheWaitAfterTheSecondDeathButNoOtherWait() {
+        TaskRecord twice =
+                Transitions.markLost(restarted(Transitions.markLost(running(1), LATER, "died", 3)), LATER, "died", 3);
+        TaskRecord snoozed = Transitions.snooze(restarted(twice), LATER, Duration.ofMinutes(1), "later");
+        TaskRecord unreadable = Transitions.setAside(twice, "i1", "unknown class");
+
+        assertThat(Transitions.excuseAttempt(twice, 1).dueAt()).isEqualTo(LATER);
+        assertThat(Transitions.excuseAttempt(twice, 2).dueAt()).isEqualTo(LATER);
+        assertThat(Transitions.excuseAttempt(snoozed, 1).dueAt()).isEqualTo(snoozed.dueAt());
+        assertThat(Transitions.excuseAttempt(unreadable, 1).dueAt()).isEqualTo(unreadable.dueAt());
+    }
+
+    @Test
     void aNodeThatHasSurvivedTakesItsDeathBackOnce() {
         TaskRecord parked =
                 Transitions.markLost(restarted(Transitions.markLost(running(1), LATER, "frozen", 2)), LATER, "died", 2);

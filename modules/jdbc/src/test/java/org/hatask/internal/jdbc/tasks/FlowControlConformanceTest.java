@@ -122,6 +122,13 @@ public abstract class FlowControlConformanceTest {
             store.change(running.id(), interruption);
             assertThat(claim(1)).extracting(TaskRecord::id).containsExactly(running.id());
         }
+
+        store.change(running.id(), task -> Transitions.markLost(task, store.now(), "Died again.", 3));
+        assertThat(claim(1)).extracting(TaskRecord::id).doesNotContain(running.id());
+        if (kind.equals("order")) {
+            store.change(running.id(), task -> Transitions.excuseAttempt(task, task.attempt()));
+            assertThat(claim(1)).extracting(TaskRecord::id).containsExactly(running.id());
+        }
     }
 
     @Test

@@ -44,8 +44,11 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 /** Runs one scenario on a new cluster, and records its history. */
 final class Run {
 
-    /** How many samples without progress end the quiet period. A task may wait 45 s for another node, and most concerns last a minute. */
-    private static final int PATIENCE = 100;
+    /**
+     * How many samples without progress end the quiet period. A task may wait a minute after its second crash, and then 45 s for another
+     * node. Most concerns last a minute.
+     */
+    private static final int PATIENCE = 160;
 
     /** One quiet sample is not enough, because a batch can be between its last child and its then task. */
     private static final int QUIET_SAMPLES = 5;
