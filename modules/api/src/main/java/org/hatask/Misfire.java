@@ -13,7 +13,8 @@ public enum Misfire {
     RUN_ALL,
     /**
      * Skips the missed times of a cron expression or a period. A run is missed after ten seconds. A run of {@link HaSchedules} that was
-     * stored on time may also start within half its period, up to an hour. A fixed rate or delay behaves as with {@link #RUN_ONCE}.
+     * stored within five minutes may also start within half its period, up to an hour. So it also runs after a short outage or pause.
+     * A fixed rate or delay behaves as with {@link #RUN_ONCE}.
      */
     SKIP
 }

@@ -43,6 +43,9 @@ public record Schedule(
         @Nullable CurrentRun run,
         RunHistory history) {
 
+    /** A run counts as stored on time for this long, because the scheduler stores only hundreds of runs per second. */
+    private static final Duration TIME_TO_STORE = Duration.ofMinutes(5);
+
     /** Identifies a schedule by the name of its task and by its id among the schedules of that task. */
     public record Identity(String task, String id) {
 
@@ -302,7 +305,7 @@ public record Schedule(
         Duration wait = Duration.between(startable, start);
         return MissedRuns.isLate(startable, start)
                 && (identity.isDeclared()
-                        || MissedRuns.isLate(startable, task.submittedAt())
+                        || task.submittedAt().isAfter(startable.plus(TIME_TO_STORE))
                         || wait.compareTo(Duration.ofHours(1)) > 0
                         || wait.multipliedBy(2).compareTo(timetable.period().orElse(Duration.ZERO)) > 0);
     }
