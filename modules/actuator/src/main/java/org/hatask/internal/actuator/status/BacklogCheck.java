@@ -89,6 +89,13 @@ final class BacklogCheck implements Check {
             return warning(Runbook.DURABLE_TASKS_PAUSED, null, text, schedule.since(), remedy)
                     .about(subject);
         }
+        if (schedule.futureRecord() != null) {
+            String text = "Schedule " + name + " may miss its times, because clocks differ: its record "
+                    + schedule.futureRecord() + " has a run in the future";
+            String remedy = "Correct the wrong clock. If this concern stays, delete that record in the coordination"
+                    + " store. Times that ran early then run again";
+            return warning(Runbook.SCHEDULE_STALLED, text, remedy).about(subject);
+        }
         String error = schedule.error() == null ? "" : ": " + quote(schedule.error());
         return warning(
                         Runbook.SCHEDULE_STALLED,

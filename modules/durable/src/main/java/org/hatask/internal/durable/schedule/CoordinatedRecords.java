@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and writes each {@link CoordinatedSchedule}, and decides when a node that a record names is gone. Requests block. Used by
- * one thread, except for {@link #onProcessDied}.
+ * one thread, except for {@link #onProcessDied} and {@link #path}.
  */
 final class CoordinatedRecords {
 
@@ -67,7 +67,7 @@ final class CoordinatedRecords {
 
     /** Reads the records of the tasks in one request. Returns an empty list if this node is not in contact with the cluster. */
     List<Snapshot> read(List<TaskDefinition> tasks) {
-        List<String> paths = tasks.stream().map(this::path).toList();
+        List<String> paths = tasks.stream().map(task -> path(task.name())).toList();
         StoreResponse response = request(session -> session.read(paths));
         if (response != null && response.result() == ResultCode.REFUSED) {
             tasks.forEach(task -> showRefusal(task, response.detail()));
@@ -108,7 +108,7 @@ final class CoordinatedRecords {
     /** Replaces the record, unless it has changed since the read. After the result false, the write may still take effect. */
     boolean write(Snapshot read, CoordinatedSchedule changed) {
         byte[] value = RecordCodec.write(changed);
-        String path = path(read.task());
+        String path = path(read.task().name());
         StoreRecord record = read.record();
         StoreWrite write =
                 record == null ? StoreWrite.create(path, value) : StoreWrite.set(path, value, record.version());
@@ -126,7 +126,7 @@ final class CoordinatedRecords {
 
     private void showRefusal(TaskDefinition task, String detail) {
         String text = "This node cannot run schedule " + task.name()
-                + ", because the coordination store refuses a request for " + path(task) + " (" + detail
+                + ", because the coordination store refuses a request for " + path(task.name()) + " (" + detail
                 + "). Check the permissions, and that the parent path exists.";
         if (store.problems().show(PROBLEM_PREFIX + task.name(), text)) {
             log.error("{}", text);
@@ -134,8 +134,8 @@ final class CoordinatedRecords {
     }
 
     /** Uses a hash, because a task name may have any length and any characters. */
-    private String path(TaskDefinition task) {
-        return store.paths().schedules() + "/" + KeyHash.of(task.name());
+    String path(String task) {
+        return store.paths().schedules() + "/" + KeyHash.of(task);
     }
 
     /** Returns null unless the store responds in time. */

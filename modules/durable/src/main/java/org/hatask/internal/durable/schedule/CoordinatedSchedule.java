@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param timetable null while the task store has the scheduled times
  * @param declarations the nodes without a task store that declare the schedule
  * @param run the unfinished run, which is for the next scheduled time; null between two runs
- * @param busyUntil until when the last run has kept the next run from starting, or null
+ * @param busyUntil until when a run has kept the next run from starting: the start of its latest retry, or its end; or null
  * @param failure the failure of the last run, until an operator dismisses it; null otherwise
  */
 record CoordinatedSchedule(
@@ -43,6 +43,8 @@ record CoordinatedSchedule(
 
     /** A run fails after this many nodes have died during the run, which may be the cause. */
     private static final int DEATHS_TO_FAIL = 2;
+
+    private static final Duration CLOCK_TOLERANCE = Duration.ofMinutes(1);
 
     /**
      * A run that has not finished.
@@ -136,6 +138,11 @@ record CoordinatedSchedule(
         return run == null && failure == null && dueAt().isAfter(time) && declarations.isAgreedBy(nodesWithTask);
     }
 
+    /** Returns whether a run has started or ended in the future, which shows that clocks differ. */
+    boolean isAheadOf(Instant now) {
+        return StoredTimes.later(run == null ? now : run.startedAt(), busyUntil).isAfter(now.plus(CLOCK_TOLERANCE));
+    }
+
     /** Adds the declaration of a node without a task store, and applies its timings if that declaration is the newest. */
     CoordinatedSchedule declare(TaskDefinition definition, Node self, Predicate<String> isLive, Instant now) {
         Declarations.Declaration own = Declarations.Declaration.of(
@@ -153,18 +160,19 @@ record CoordinatedSchedule(
     }
 
     CoordinatedSchedule claim(String incarnation, Instant now) {
-        return withRun(
-                run == null || run.attempt() == 0
-                        ? new OpenRun(incarnation, now, 1, 0, 0, now, Avoidance.NONE, false)
-                        : new OpenRun(
-                                incarnation,
-                                run.startedAt(),
-                                run.attempt() + 1,
-                                run.failures(),
-                                run.nodeDeaths(),
-                                now,
-                                run.avoidance(),
-                                false));
+        if (run == null || run.attempt() == 0) {
+            return withRun(new OpenRun(incarnation, now, 1, 0, 0, now, Avoidance.NONE, false));
+        }
+        OpenRun retry = new OpenRun(
+                incarnation,
+                run.startedAt(),
+                run.attempt() + 1,
+                run.failures(),
+                run.nodeDeaths(),
+                now,
+                run.avoidance(),
+                false);
+        return new CoordinatedSchedule(task, storedBy, timetable, declarations, retry, now, failure);
     }
 
     CoordinatedSchedule withStoppingOwner() {
@@ -257,13 +265,13 @@ record CoordinatedSchedule(
 
     /** Advances to the next scheduled time. Without an error, an earlier failure is resolved. */
     CoordinatedSchedule finish(TaskDefinition definition, @Nullable String error, Instant now) {
-        Timetable advanced = Objects.requireNonNull(timetable)
-                .afterRun(
-                        definition.schedule().misfire(),
-                        Objects.requireNonNull(run).startedAt(),
-                        now);
+        Instant start = Objects.requireNonNull(run).startedAt();
+        Timetable advanced =
+                Objects.requireNonNull(timetable).afterRun(definition.schedule().misfire(), start, now);
+        // The next time follows the start. So the record must still show a start by a clock that was ahead.
+        Instant end = StoredTimes.later(now, start);
         RunFailure failed = error == null ? null : new RunFailure(now, error);
-        return new CoordinatedSchedule(task, storedBy, advanced, declarations, null, now, failed);
+        return new CoordinatedSchedule(task, storedBy, advanced, declarations, null, end, failed);
     }
 
     CoordinatedSchedule withFailure(@Nullable RunFailure newFailure) {

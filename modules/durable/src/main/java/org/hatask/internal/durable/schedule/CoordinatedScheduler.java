@@ -319,7 +319,10 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private void noteDuration(TaskDefinition task, @Nullable CoordinatedSchedule earlier, CoordinatedSchedule current) {
         CoordinatedSchedule.OpenRun run = earlier == null ? null : earlier.run();
-        Instant end = current.busyUntil();
+        boolean goesOn = run != null
+                && current.run() != null
+                && current.run().startedAt().equals(run.startedAt());
+        Instant end = goesOn || current.isAheadOf(clock.instant()) ? null : current.busyUntil();
         if (run != null && end != null && end.isAfter(run.dueAt()) && current.failure() == null) {
             longestRuns.merge(task, Duration.between(run.dueAt(), end), Durations::max);
         }
@@ -348,7 +351,7 @@ public final class CoordinatedScheduler implements AutoCloseable {
         return found;
     }
 
-    /** Returns the schedules whose run keeps failing or does not start, without reading the store. */
+    /** Returns the schedules whose run keeps failing, does not start or lies in the future, without reading the store. */
     public List<StalledSchedule> stalled() {
         if (!dependencies.hasSession()) {
             return List.of(); // The last records are outdated, and other nodes may run the schedules.
@@ -358,7 +361,9 @@ public final class CoordinatedScheduler implements AutoCloseable {
         lastRead.forEach((task, schedule) -> {
             Timetable times = schedule.timetable();
             int failures = schedule.run() == null ? 0 : schedule.run().failures();
-            if (times != null
+            if (times != null && schedule.isAheadOf(now)) {
+                stalled.add(new StalledSchedule(task, "", times.next(), failures, null, false, records.path(task)));
+            } else if (times != null
                     && (schedule.dueAt().isBefore(now.minus(failures == 0 ? Standstill.PATIENCE : PATIENCE_WITH_RETRY))
                             || StalledSchedules.keepsFailing(times, failures, schedule.owner() != null, now))) {
                 stalled.add(new StalledSchedule(task, "", times.next(), failures, null, false));

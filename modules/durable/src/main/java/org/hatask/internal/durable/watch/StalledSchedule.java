@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param failures how often the run for that time has failed; 0 if the run does not start
  * @param error the last error of that run, or null
  * @param paused whether the cause is a pause of this schedule
+ * @param futureRecord the path of the record in the coordination store if the cause is a run in the future; null otherwise
  */
 public record StalledSchedule(
         String task,
@@ -18,4 +19,11 @@ public record StalledSchedule(
         Instant since,
         int failures,
         @Nullable String error,
-        boolean paused) {}
+        boolean paused,
+        @Nullable String futureRecord) {
+
+    public StalledSchedule(
+            String task, String id, Instant since, int failures, @Nullable String error, boolean paused) {
+        this(task, id, since, failures, error, paused, null);
+    }
+}

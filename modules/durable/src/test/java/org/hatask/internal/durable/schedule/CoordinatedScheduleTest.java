@@ -57,6 +57,24 @@ class CoordinatedScheduleTest {
     }
 
     @Test
+    void aRecordShowsAStartARetryOrAnEndThatIsOverAMinuteAhead() {
+        TaskDefinition task = Tasks.of(Reports.class, "refresh");
+        Instant now = Instant.parse("2026-01-01T00:00:00Z");
+        Instant ahead = now.plusSeconds(61);
+        CoordinatedSchedule idle = CoordinatedSchedule.create(
+                task, List.of(), Timetable.create(task.schedule().timings(), now, null));
+        CoordinatedSchedule waiting = idle.claim("n1", now).afterInterruption(task, 0, "Stopped.", now);
+
+        assertThat(List.of(
+                        idle.claim("n2", ahead),
+                        idle.claim("n2", ahead).finish(task, null, now),
+                        idle.claim("n1", now).finish(task, null, ahead),
+                        waiting.claim("n2", ahead).afterInterruption(task, 0, "Stopped.", ahead)))
+                .allMatch(schedule -> schedule.isAheadOf(now))
+                .noneMatch(schedule -> schedule.isAheadOf(now.plusSeconds(1)));
+    }
+
+    @Test
     void aRunIsRetriedForAnHourWhileItsDatabaseIsReadOnly() {
         TaskDefinition task = Tasks.of(Reports.class, "refresh");
         Outcome readOnly = Outcome.Failed.of(new SQLException("", "HY000", 1290));

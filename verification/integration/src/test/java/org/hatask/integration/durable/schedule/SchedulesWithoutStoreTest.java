@@ -39,6 +39,7 @@ import org.hatask.internal.durable.worker.DurableDependencies;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.internal.node.ClusterParts;
 import org.hatask.internal.node.Engine;
+import org.hatask.internal.text.KeyHash;
 import org.hatask.support.Extended;
 import org.hatask.test.HaClusterTest;
 import org.hatask.test.HaTestCluster;
@@ -275,6 +276,25 @@ class SchedulesWithoutStoreTest {
             return STARTS.stream()
                     .anyMatch(start -> start.planned().isAfter(first.planned().plus(Duration.ofDays(2))));
         });
+    }
+
+    @Test
+    void aRunInTheFutureIsReportedUntilItsRecordIsDeleted() {
+        startTwoNodes(EVERY_SECOND);
+        cluster.add("n3", EVERY_SECOND).bean(TaskManager.class).setClockOffset(Duration.ofHours(8));
+        Instant future = Instant.now().plus(Duration.ofHours(7));
+        await().until(() -> STARTS.stream().anyMatch(start -> start.planned().isAfter(future)));
+        cluster.stop("n3");
+        CoordinationStore store = cluster.node("n1").bean(ClusterParts.class).store();
+        String path = store.paths().schedules() + "/" + KeyHash.of("job");
+
+        awaitConcern("Schedule job may miss its times, because clocks differ: its record " + path, true);
+
+        store.session()
+                .write(List.of(StoreWrite.delete(path, StoreWrite.ANY_VERSION)))
+                .join();
+        assertThat(awaitMoreStarts().planned()).isBefore(future);
+        awaitConcern("clocks differ", false);
     }
 
     @Test
