@@ -1,6 +1,7 @@
 package org.hatask.internal.node;
 
 import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.hatask.internal.cluster.ClusterListener;
 import org.hatask.internal.cluster.ClusterState;
@@ -18,18 +19,19 @@ import org.springframework.context.ConfigurableApplicationContext;
  * primary-backup topology. During an outage of the store, the last known members count. Spring Boot marks the
  * application as ready after startup. This class revokes that state when necessary and restores the state afterwards.
  *
- * <p>The monitor of this object guards the fields and orders the published changes.
+ * <p>The lock guards the fields and orders the published changes.
  */
 final class RoleReadiness implements ClusterListener {
 
     private final ConfigurableApplicationContext context;
     private final ClusterState cluster;
     private final BooleanSupplier roleAcceptsTraffic;
+    private final ReentrantLock lock = new ReentrantLock();
 
     /** Publishes the changes, and may be blocked by the application's listeners. */
     private final ThreadPoolExecutor publisher = EngineThreads.newSerialExecutor("ha-readiness-");
 
-    /** Whether the application itself accepts traffic. Cleared without the monitor, which a blocked listener may hold. */
+    /** Whether the application itself accepts traffic. Cleared without the lock, which a blocked listener may hold. */
     private volatile boolean applicationIsReady;
 
     private boolean stopping;
@@ -69,10 +71,15 @@ final class RoleReadiness implements ClusterListener {
         });
     }
 
-    private synchronized void applicationStarted() {
-        applicationIsReady = true;
-        publishedReady = true;
-        publishIfChanged();
+    private void applicationStarted() {
+        lock.lock();
+        try {
+            applicationIsReady = true;
+            publishedReady = true;
+            publishIfChanged();
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override
@@ -86,19 +93,24 @@ final class RoleReadiness implements ClusterListener {
     }
 
     /** Publishes the readiness if the state has changed. During a shutdown, Spring Boot controls the readiness. */
-    private synchronized void publishIfChanged() {
-        ClusterView view = cluster.view();
-        // DRAINING means that the node is shutting down, and DRAINED that an operator has taken it out of service.
-        stopping |= view.self().state() == NodeState.DRAINING;
-        boolean shouldBeReady = view.isJoined()
-                && !cluster.isEvicted()
-                && !cluster.isRejected()
-                && view.self().state() != NodeState.DRAINED
-                && roleAcceptsTraffic.getAsBoolean();
-        if (applicationIsReady && !stopping && shouldBeReady != publishedReady) {
-            publishedReady = shouldBeReady;
-            AvailabilityChangeEvent.publish(
-                    context, this, shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
+    private void publishIfChanged() {
+        lock.lock();
+        try {
+            ClusterView view = cluster.view();
+            // DRAINING means that the node is shutting down, and DRAINED that an operator has taken it out of service.
+            stopping |= view.self().state() == NodeState.DRAINING;
+            boolean shouldBeReady = view.isJoined()
+                    && !cluster.isEvicted()
+                    && !cluster.isRejected()
+                    && view.self().state() != NodeState.DRAINED
+                    && roleAcceptsTraffic.getAsBoolean();
+            if (applicationIsReady && !stopping && shouldBeReady != publishedReady) {
+                publishedReady = shouldBeReady;
+                AvailabilityChangeEvent.publish(
+                        context, this, shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
+            }
+        } finally {
+            lock.unlock();
         }
     }
 }

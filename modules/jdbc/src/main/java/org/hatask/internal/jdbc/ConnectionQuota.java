@@ -60,11 +60,15 @@ public final class ConnectionQuota implements AutoCloseable {
     }
 
     /** Keeps room in the source while there are users, because a closing pool would abort running statements. */
-    private synchronized void changeUsers(int difference) {
-        if (users == 0 || users + difference == 0) {
-            source.resize(difference * size);
+    private void changeUsers(int difference) {
+        OwnPool unused;
+        synchronized (this) {
+            unused = users == 0 || users + difference == 0 ? source.resize(difference * size) : null;
+            users += difference;
         }
-        users += difference;
+        if (unused != null) {
+            unused.close(); // Waits for the database, so no monitor may be held.
+        }
     }
 
     private <T> T executeWithPermit(Duration timeout, SqlCallback<DedicatedConnection, T> callback)

@@ -70,15 +70,17 @@ public final class ConnectionSource {
         return source;
     }
 
-    /** Adds or subtracts a quota. The pool is closed with the last quota. */
-    synchronized void resize(int difference) {
+    /** Adds or subtracts a quota. After the last quota, returns the pool, which the caller must close. */
+    synchronized @Nullable OwnPool resize(int difference) {
         size += difference;
         if (pool != null && size > 0) {
             pool.resize(size);
         } else if (pool != null) {
-            pool.close();
+            OwnPool unused = pool;
             pool = null;
+            return unused;
         }
+        return null;
     }
 
     /** Returns the pool for the application's current database, or null if the caller must borrow a connection. */

@@ -10,6 +10,7 @@ import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -56,7 +57,7 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
     private static final Duration SCRIPT_TIMEOUT = Duration.ofMinutes(2);
 
     /** Lets one node of this JVM at a time apply a script to an embedded database. */
-    private static final Object EMBEDDED_LOCK = new Object();
+    private static final ReentrantLock EMBEDDED_LOCK = new ReentrantLock();
 
     private static final Pattern TABLE = Pattern.compile("CREATE TABLE IF NOT EXISTS (\\S+)");
     private static final Pattern NAME = Pattern.compile("((?:INDEX|INDEX IF NOT EXISTS|CONSTRAINT) )?\\bha_");
@@ -98,8 +99,12 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
             connection.setNetworkTimeout(SCRIPT_TIMEOUT);
             try {
                 // H2 has no lock that outlasts a change of a table, and two changes at once can lose the table.
-                synchronized (connection.dialect().isEmbedded() ? EMBEDDED_LOCK : connection) {
+                ReentrantLock lock = connection.dialect().isEmbedded() ? EMBEDDED_LOCK : new ReentrantLock();
+                lock.lock();
+                try {
                     connection.inTransaction(this::applyNextScript);
+                } finally {
+                    lock.unlock();
                 }
             } catch (SQLException e) {
                 if (++failures == ATTEMPTS || connection.isClosed()) {

@@ -1,5 +1,6 @@
 package org.hatask.internal.actuator.stored;
 
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -8,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Caches the counts of durable tasks for the endpoint, because counting many finished tasks in the store is expensive.
  * A result is valid for twenty times the duration of its query, which limits counting to about 5% of the time.
  *
- * <p>The monitor of this object guards the state, so concurrent callers wait for the running query.
+ * <p>The lock guards the state, so concurrent callers wait for the running query.
  */
 public final class TaskCountsCache<T> {
 
@@ -16,6 +17,7 @@ public final class TaskCountsCache<T> {
 
     private final Supplier<T> store;
     private final LongSupplier nanoTime;
+    private final ReentrantLock lock = new ReentrantLock();
     private @Nullable T cachedCounts;
     private long queryFinishedNanos;
     private long queryDurationNanos;
@@ -25,16 +27,21 @@ public final class TaskCountsCache<T> {
         this.nanoTime = nanoTime;
     }
 
-    synchronized T get() {
-        long start = nanoTime.getAsLong();
-        T cached = cachedCounts;
-        if (cached != null && start - queryFinishedNanos < TTL_FACTOR * queryDurationNanos) {
-            return cached;
+    T get() {
+        lock.lock();
+        try {
+            long start = nanoTime.getAsLong();
+            T cached = cachedCounts;
+            if (cached != null && start - queryFinishedNanos < TTL_FACTOR * queryDurationNanos) {
+                return cached;
+            }
+            T fresh = store.get();
+            queryFinishedNanos = nanoTime.getAsLong();
+            queryDurationNanos = queryFinishedNanos - start;
+            cachedCounts = fresh;
+            return fresh;
+        } finally {
+            lock.unlock();
         }
-        T fresh = store.get();
-        queryFinishedNanos = nanoTime.getAsLong();
-        queryDurationNanos = queryFinishedNanos - start;
-        cachedCounts = fresh;
-        return fresh;
     }
 }

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.hatask.HaException;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the children that one attempt or one call of {@link org.hatask.HaTasks#batch} submits. The object's monitor guards all state.
+ * Stores the children that one attempt or one call of {@link org.hatask.HaTasks#batch} submits. The lock guards all state.
  *
  * <p>A transaction on the store's data source inserts its children itself, and never touches the row of the batch. All other children are
  * buffered, and written together with that row. The row names the attempt that may write, which rejects a superseded attempt.
@@ -57,6 +58,7 @@ public final class BatchStaging implements Children {
     private final Runnable guardTransaction;
     private final BooleanSupplier isStopped;
     private final Consumer<BatchStaging> onClosed;
+    private final ReentrantLock lock = new ReentrantLock();
     private final Map<String, TaskRecord> buffer = new ConcurrentHashMap<>();
     private int bufferedCharacters;
     private int nextIndex;
@@ -109,60 +111,70 @@ public final class BatchStaging implements Children {
     }
 
     /** Creates the batch, or takes it over and deletes the provisional children that the checkpoint does not cover. */
-    synchronized void open(Checkpoint checkpoint) {
-        covered = checkpoint.children();
-        nextIndex = covered;
-        Batch opened = write(batch -> {
-            if (then != null) {
-                if (batch.version > 0) {
-                    batch.deletedStagedTasks.add(batch.thenId);
+    void open(Checkpoint checkpoint) {
+        lock.lock();
+        try {
+            covered = checkpoint.children();
+            nextIndex = covered;
+            Batch opened = write(batch -> {
+                if (then != null) {
+                    if (batch.version > 0) {
+                        batch.deletedStagedTasks.add(batch.thenId);
+                    }
+                    batch.thenId = then.id();
+                    batch.thenTask = then.task();
+                    batch.newTasks.addAll(parent.isStored() ? List.of(then) : List.of());
                 }
-                batch.thenId = then.id();
-                batch.thenTask = then.task();
-                batch.newTasks.addAll(parent.isStored() ? List.of(then) : List.of());
-            }
-        });
-        if (opened.version > 0 && phase == Phase.OPEN) {
-            forEachPage(0, page -> {
-                List<String> dropped =
-                        Member.ids(page, child -> child.provisional() && !checkpoint.covers(child.index()));
-                total += page.size() - dropped.size();
-                nextIndex = Math.max(nextIndex, page.get(page.size() - 1).index() + 1);
-                write(batch -> batch.deletedStagedTasks.addAll(dropped));
             });
+            if (opened.version > 0 && phase == Phase.OPEN) {
+                forEachPage(0, page -> {
+                    List<String> dropped =
+                            Member.ids(page, child -> child.provisional() && !checkpoint.covers(child.index()));
+                    total += page.size() - dropped.size();
+                    nextIndex = Math.max(nextIndex, page.get(page.size() - 1).index() + 1);
+                    write(batch -> batch.deletedStagedTasks.addAll(dropped));
+                });
+            }
+        } finally {
+            lock.unlock();
         }
     }
 
     /** Adds new tasks as children. Either all are added or none. */
-    public synchronized List<TaskRecord> add(List<TaskRecord> submitted) {
-        boolean joins = tasks.joinsTransaction();
-        if (phase == Phase.CLOSED || phase == Phase.COMMITTED || (phase == Phase.SEALED && !joins)) {
-            throw new IllegalStateException("No task is submitted, because the parent of batch " + id
-                    + " has already finished. Let the parent wait for all threads that submit its children.");
-        }
-        int first = nextIndex;
-        List<TaskRecord> children = submitted.stream()
-                .map(task -> staged(task, nextIndex++, !joins))
-                .toList();
-        if (joins) {
-            guardTransaction.run();
-            tasks.submit(children);
-        } else {
-            if (buffer.size() >= BUFFER_CHILDREN || bufferedCharacters >= BUFFER_CHARACTERS) {
-                write(batch -> {});
+    public List<TaskRecord> add(List<TaskRecord> submitted) {
+        lock.lock();
+        try {
+            boolean joins = tasks.joinsTransaction();
+            if (phase == Phase.CLOSED || phase == Phase.COMMITTED || (phase == Phase.SEALED && !joins)) {
+                throw new IllegalStateException("No task is submitted, because the parent of batch " + id
+                        + " has already finished. Let the parent wait for all threads that submit its children.");
             }
-            for (TaskRecord child : children) {
-                buffer.put(child.id(), child);
-                bufferedCharacters +=
-                        child.arguments().length() + child.context().length();
+            int first = nextIndex;
+            List<TaskRecord> children = submitted.stream()
+                    .map(task -> staged(task, nextIndex++, !joins))
+                    .toList();
+            if (joins) {
+                guardTransaction.run();
+                tasks.submit(children);
+            } else {
+                if (buffer.size() >= BUFFER_CHILDREN || bufferedCharacters >= BUFFER_CHARACTERS) {
+                    write(batch -> {});
+                }
+                for (TaskRecord child : children) {
+                    buffer.put(child.id(), child);
+                    bufferedCharacters +=
+                            child.arguments().length() + child.context().length();
+                }
             }
+            total += children.size();
+            if (Transaction.isOpen()) {
+                Segment segment = TransactionScope.sinceLastSavepoint(this, Segment.class, () -> newSegment(first, joins));
+                segment.indexes().set(first - segment.first(), nextIndex - segment.first());
+            }
+            return children;
+        } finally {
+            lock.unlock();
         }
-        total += children.size();
-        if (Transaction.isOpen()) {
-            Segment segment = TransactionScope.sinceLastSavepoint(this, Segment.class, () -> newSegment(first, joins));
-            segment.indexes().set(first - segment.first(), nextIndex - segment.first());
-        }
-        return children;
     }
 
     private TaskRecord staged(TaskRecord task, @Nullable Integer index, boolean provisional) {
@@ -176,7 +188,8 @@ public final class BatchStaging implements Children {
         Segment segment = new Segment(first, new BitSet());
         boolean isWriting = Transaction.isWriting();
         Transaction.onCompletion(completion -> {
-            synchronized (this) {
+            lock.lock();
+            try {
                 boolean committed = completion == Transaction.Completion.COMMITTED;
                 if (joins) {
                     // After an unknown outcome the total may be too low, which the count of the rows corrects.
@@ -186,6 +199,8 @@ public final class BatchStaging implements Children {
                 } else if (!committed || isWriting) {
                     followTransaction(segment, committed);
                 }
+            } finally {
+                lock.unlock();
             }
         });
         return segment;
@@ -230,49 +245,64 @@ public final class BatchStaging implements Children {
     }
 
     @Override
-    public synchronized int flush() {
-        // An interrupted task may save one last checkpoint.
-        boolean interrupted = Thread.interrupted();
+    public int flush() {
+        lock.lock();
         try {
-            write(batch -> {});
-        } finally {
-            if (interrupted) {
-                Thread.currentThread().interrupt();
+            // An interrupted task may save one last checkpoint.
+            boolean interrupted = Thread.interrupted();
+            try {
+                write(batch -> {});
+            } finally {
+                if (interrupted) {
+                    Thread.currentThread().interrupt();
+                }
             }
+            // The checkpoint of a writing transaction is rolled back together with the children.
+            covered = Transaction.isWriting() ? covered : nextIndex;
+            return nextIndex;
+        } finally {
+            lock.unlock();
         }
-        // The checkpoint of a writing transaction is rolled back together with the children.
-        covered = Transaction.isWriting() ? covered : nextIndex;
-        return nextIndex;
     }
 
     @Override
-    public synchronized void seal() {
-        List<TaskRecord> success =
-                parent.isStored() || phase == Phase.REPEATED ? List.of() : List.of(Objects.requireNonNull(then));
-        if (!Transaction.isOpen() && !tasks.joinsTransaction()) {
-            success.forEach(task -> buffer.put(task.id(), task));
-            write(batch -> batch.moveTo(parent.isStored() ? batch.state : Batch.State.RELEASING, batch.changedAt));
-            phase = Phase.CLOSED;
-            return;
-        }
-        write(batch -> {});
-        if (tasks.joinsTransaction()) {
-            tasks.submit(success);
-        } else {
-            Transaction.writeAfterCommit(
-                    "the submission of batch " + id, () -> storeUnlessInDoubt(success), reason -> {});
-        }
-        phase = Phase.SEALED;
-        Transaction.onCompletion(completion -> {
-            if (phase == Phase.SEALED) {
-                phase = completion == Transaction.Completion.ROLLED_BACK ? Phase.OPEN : Phase.COMMITTED;
+    public void seal() {
+        lock.lock();
+        try {
+            List<TaskRecord> success =
+                    parent.isStored() || phase == Phase.REPEATED ? List.of() : List.of(Objects.requireNonNull(then));
+            if (!Transaction.isOpen() && !tasks.joinsTransaction()) {
+                success.forEach(task -> buffer.put(task.id(), task));
+                write(batch -> batch.moveTo(parent.isStored() ? batch.state : Batch.State.RELEASING, batch.changedAt));
+                phase = Phase.CLOSED;
+                return;
             }
-        });
+            write(batch -> {});
+            if (tasks.joinsTransaction()) {
+                tasks.submit(success);
+            } else {
+                Transaction.writeAfterCommit(
+                        "the submission of batch " + id, () -> storeUnlessInDoubt(success), reason -> {});
+            }
+            phase = Phase.SEALED;
+            Transaction.onCompletion(completion -> {
+                if (phase == Phase.SEALED) {
+                    phase = completion == Transaction.Completion.ROLLED_BACK ? Phase.OPEN : Phase.COMMITTED;
+                }
+            });
+        } finally {
+            lock.unlock();
+        }
     }
 
-    private synchronized void storeUnlessInDoubt(List<TaskRecord> success) {
-        success.forEach(task -> buffer.put(task.id(), task));
-        write(batch -> {});
+    private void storeUnlessInDoubt(List<TaskRecord> success) {
+        lock.lock();
+        try {
+            success.forEach(task -> buffer.put(task.id(), task));
+            write(batch -> {});
+        } finally {
+            lock.unlock();
+        }
     }
 
     @Override

@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.function.SingletonSupplier;
 
 /**
  * Finds the tasks that must not start, because the cancellation of their batch has not reached them yet. A batch is read about
@@ -21,7 +22,7 @@ final class CancellingBatches {
     private record Seen(boolean isCancelling, @Nullable String outer) {}
 
     /** The batch states that were read since the given time. All entries expire together, so that finished batches need no removal. */
-    private record Cache(long since, Map<String, Seen> batches) {}
+    private record Cache(long since, Map<String, SingletonSupplier<Seen>> batches) {}
 
     private final BatchStore store;
     private final LongSupplier nanoTime;
@@ -53,7 +54,10 @@ final class CancellingBatches {
             current = new Cache(now, new ConcurrentHashMap<>());
             cache = current;
         }
-        return current.batches().computeIfAbsent(id, this::read);
+        // The map holds a monitor while it computes a value, so the store is read afterwards.
+        return current.batches()
+                .computeIfAbsent(id, any -> SingletonSupplier.of(() -> read(id)))
+                .obtain();
     }
 
     private Seen read(String id) {

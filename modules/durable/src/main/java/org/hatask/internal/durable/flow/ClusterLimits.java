@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -38,7 +39,7 @@ public final class ClusterLimits {
     private final Runnable onChange;
 
     /** Guards the reads and writes of the overrides, so that an older read cannot replace a newer one. */
-    private final Object overridesLock = new Object();
+    private final ReentrantLock overridesLock = new ReentrantLock();
 
     /** Null before the first read. */
     private volatile @Nullable Map<String, LimitOverride> overrides;
@@ -135,12 +136,15 @@ public final class ClusterLimits {
 
     /** @param source the reserved view of the store for the worker's reads, and the store itself for those of an operator */
     private void readOverrides(TaskStore source) {
-        synchronized (overridesLock) {
+        overridesLock.lock();
+        try {
             Map<String, LimitOverride> before = overrides;
             overrides = Map.copyOf(source.limitOverrides());
             if (before != null && !before.equals(overrides)) {
                 onChange.run();
             }
+        } finally {
+            overridesLock.unlock();
         }
     }
 

@@ -139,8 +139,11 @@ public final class AttemptTransactions implements TransactionHook {
             return null;
         }
         claim.markRecordsState();
-        return commits.computeIfAbsent(transaction.identity(), identity -> {
+        // The statement runs first, because the map holds a monitor while it computes a value.
+        if (!commits.containsKey(transaction.identity())) {
             Optional.ofNullable(TransactionTimeout.current()).ifPresent(transaction::limitStatements);
+        }
+        return commits.computeIfAbsent(transaction.identity(), identity -> {
             AttemptCommit commit = new AttemptCommit(this, claim, transaction);
             transaction.beforeCommit(() -> write(commit));
             transaction.onCompletion(committed -> {

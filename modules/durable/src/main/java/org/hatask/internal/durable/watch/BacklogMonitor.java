@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.TaskState;
@@ -32,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * a writable database. Every node does this, so that all nodes report the same status.
  * The master also logs one warning for each name that no node can execute.
  *
- * <p>This object's lock lets one thread refresh at a time; any thread may read the results.
+ * <p>The lock lets one thread refresh at a time; any thread may read the results.
  */
 public final class BacklogMonitor {
 
@@ -44,6 +45,7 @@ public final class BacklogMonitor {
     /** Fewer retries than this are read together, and not name by name. */
     private static final int RETRIES_OF_ALL_NAMES = 250;
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final TaskStore store;
     private final ClusterState cluster;
     private final TaskRegistry registry;
@@ -102,25 +104,30 @@ public final class BacklogMonitor {
     }
 
     /** Reads the store, and returns the counts of the waiting tasks. */
-    public synchronized List<WaitingTasks> refresh() {
-        tasksWithoutEncryptionKey = store.withoutEncryptionKey();
-        quarantined = store.countQuarantined();
-        Set<String> pausedInStore = store.paused();
-        pausedNames = pausedInStore;
-        List<WaitingTasks> waiting = store.waiting();
-        waitingCountsByPausedName = waiting.stream()
-                .filter(tasks -> pausedInStore.contains(tasks.task()))
-                .collect(Collectors.groupingBy(
-                        WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
-        unrunnable = findUnrunnable(waiting);
-        readOnlyRetry = findReadOnlyRetry(waiting);
-        if (mastership.isHeld()) {
-            activity.countBacklog(dueCounts(waiting));
-            logChanges();
-        } else {
-            loggedNames.clear();
+    public List<WaitingTasks> refresh() {
+        lock.lock();
+        try {
+            tasksWithoutEncryptionKey = store.withoutEncryptionKey();
+            quarantined = store.countQuarantined();
+            Set<String> pausedInStore = store.paused();
+            pausedNames = pausedInStore;
+            List<WaitingTasks> waiting = store.waiting();
+            waitingCountsByPausedName = waiting.stream()
+                    .filter(tasks -> pausedInStore.contains(tasks.task()))
+                    .collect(Collectors.groupingBy(
+                            WaitingTasks::task, TreeMap::new, Collectors.summingLong(WaitingTasks::count)));
+            unrunnable = findUnrunnable(waiting);
+            readOnlyRetry = findReadOnlyRetry(waiting);
+            if (mastership.isHeld()) {
+                activity.countBacklog(dueCounts(waiting));
+                logChanges();
+            } else {
+                loggedNames.clear();
+            }
+            return waiting;
+        } finally {
+            lock.unlock();
         }
-        return waiting;
     }
 
     /** Reads the tasks whose name no member has, or whose values no member can read, sorted by name. */

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 import org.hatask.internal.durable.flow.HaltedKeys;
 import org.hatask.internal.durable.model.FailedRun;
 import org.hatask.internal.durable.model.ScheduledRun;
@@ -17,7 +18,7 @@ import org.hatask.internal.durable.model.TaskStore;
  * Caches the unresolved failures for the status and the metrics, which must not wait for the store. A failure is unresolved until a
  * later success or an operator clears the failure.
  *
- * <p>This object's lock lets one thread refresh at a time; any thread may read.
+ * <p>The lock lets one thread refresh at a time; any thread may read.
  */
 public final class FailureCache {
 
@@ -25,6 +26,7 @@ public final class FailureCache {
     private record Entry(
             long checksum, boolean isOrdered, Optional<TaskFailures> failures, Optional<HaltedKeys> halted) {}
 
+    private final ReentrantLock lock = new ReentrantLock();
     private final Map<String, Entry> entries = new TreeMap<>();
 
     private volatile List<TaskFailures> storedFailures = List.of();
@@ -39,26 +41,31 @@ public final class FailureCache {
     }
 
     /** Reads the failures of the names whose checksum has changed. {@code orderedNames} names the tasks whose failures halt their keys. */
-    public synchronized void refresh(TaskStore store, List<String> orderedNames) {
-        Map<String, Long> checksums = store.failureChecksums(TaskFailures.CAP);
-        entries.keySet().retainAll(checksums.keySet());
-        checksums.forEach((task, checksum) -> {
-            boolean isOrdered = orderedNames.contains(task);
-            Entry known = entries.get(task);
-            if (known == null || known.checksum() != checksum || known.isOrdered() != isOrdered) {
-                List<FailedRun> runs = store.failedRuns(task, TaskFailures.CAP).stream()
-                        .sorted(FailedRun.OLDEST)
-                        .toList();
-                Optional<HaltedKeys> halted = isOrdered ? HaltedKeys.find(store, task, runs) : Optional.empty();
-                entries.put(task, new Entry(checksum, isOrdered, describe(store, task, runs), halted));
-            }
-        });
-        haltedKeys = entries.values().stream()
-                .flatMap(entry -> entry.halted().stream())
-                .toList();
-        storedFailures = entries.values().stream()
-                .flatMap(entry -> entry.failures().stream())
-                .toList();
+    public void refresh(TaskStore store, List<String> orderedNames) {
+        lock.lock();
+        try {
+            Map<String, Long> checksums = store.failureChecksums(TaskFailures.CAP);
+            entries.keySet().retainAll(checksums.keySet());
+            checksums.forEach((task, checksum) -> {
+                boolean isOrdered = orderedNames.contains(task);
+                Entry known = entries.get(task);
+                if (known == null || known.checksum() != checksum || known.isOrdered() != isOrdered) {
+                    List<FailedRun> runs = store.failedRuns(task, TaskFailures.CAP).stream()
+                            .sorted(FailedRun.OLDEST)
+                            .toList();
+                    Optional<HaltedKeys> halted = isOrdered ? HaltedKeys.find(store, task, runs) : Optional.empty();
+                    entries.put(task, new Entry(checksum, isOrdered, describe(store, task, runs), halted));
+                }
+            });
+            haltedKeys = entries.values().stream()
+                    .flatMap(entry -> entry.halted().stream())
+                    .toList();
+            storedFailures = entries.values().stream()
+                    .flatMap(entry -> entry.failures().stream())
+                    .toList();
+        } finally {
+            lock.unlock();
+        }
     }
 
     private static Optional<TaskFailures> describe(TaskStore store, String task, List<FailedRun> oldestFirst) {

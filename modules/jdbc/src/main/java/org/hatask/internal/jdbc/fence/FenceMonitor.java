@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import org.hatask.FenceBlockedException;
 import org.hatask.internal.jdbc.ConnectionQuota;
@@ -398,10 +399,11 @@ final class FenceMonitor {
         private final FenceState fence;
         private final long epoch;
         private final boolean durable;
+        private final ReentrantLock statementLock = new ReentrantLock();
         private int blockedTicks;
         private volatile @Nullable Held rejection;
 
-        /** The running statement, or null. Guarded by the lock of this waiter. */
+        /** The running statement, or null. Guarded by {@link #statementLock}. */
         private @Nullable Statement statement;
 
         private Waiter(FenceState fence, long epoch, boolean durable) {
@@ -511,21 +513,29 @@ final class FenceMonitor {
             }
         }
 
-        private synchronized void setStatement(@Nullable Statement running) {
-            statement = running;
+        private void setStatement(@Nullable Statement running) {
+            statementLock.lock();
+            try {
+                statement = running;
+            } finally {
+                statementLock.unlock();
+            }
         }
 
         /**
          * Cancels the running statement. Called on every tick until the waiter has left, because a driver ignores a
          * cancel that arrives before the statement.
          */
-        private synchronized void cancel() {
+        private void cancel() {
+            statementLock.lock();
             try {
                 if (statement != null) {
                     statement.cancel();
                 }
             } catch (SQLException e) {
                 log.debug("Cancelling a writer of fence '{}' failed", fence.name, e);
+            } finally {
+                statementLock.unlock();
             }
         }
     }
