@@ -308,6 +308,7 @@ public final class JavaProcess implements AutoCloseable {
         private final List<String> arguments = new ArrayList<>();
         private final Map<String, String> environment = new HashMap<>();
         private String name;
+        private String java = JAVA;
         private String classPath = System.getProperty("java.class.path");
         private @Nullable String application;
         private @Nullable Path logFile;
@@ -355,6 +356,14 @@ public final class JavaProcess implements AutoCloseable {
                     // With a smaller metaspace, class loading causes full collections.
                     "-XX:MetaspaceSize=128m",
                     "-XX:-UsePerfData");
+        }
+
+        /** Switches Spring Boot's virtual threads. If this JVM has none, they run on the JDK 21 of {@code .ci/install}. */
+        public Builder virtualThreads(boolean enabled) {
+            if (enabled && Runtime.version().feature() < 21) {
+                java = Programs.assumeInstalled("/usr/local/jdk21/bin/java");
+            }
+            return options("-Dspring.threads.virtual.enabled=" + enabled);
         }
 
         public Builder options(String... jvmOptions) {
@@ -435,7 +444,7 @@ public final class JavaProcess implements AutoCloseable {
 
         private List<String> java() {
             List<String> command = new ArrayList<>();
-            command.add(JAVA);
+            command.add(java);
             // A killed process leaves its temporary files behind, so keep them where the caller cleans up.
             command.add("-Djava.io.tmpdir="
                     + (logFile != null ? logFile.getParent() : System.getProperty("java.io.tmpdir")));

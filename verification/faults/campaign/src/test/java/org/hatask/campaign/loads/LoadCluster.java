@@ -110,6 +110,7 @@ final class LoadCluster implements AutoCloseable {
         JavaProcess process = JavaProcess.mainClass(LoadNode.class.getName())
                 .name(id)
                 .lightweight()
+                .virtualThreads(plan.virtualThreads())
                 .options(
                         // Without the optimizing compiler, the encryption of large values would fill the processors.
                         "-XX:TieredStopAtLevel=4",
@@ -124,7 +125,6 @@ final class LoadCluster implements AutoCloseable {
                         "--spring.config.name=none",
                         "--spring.application.name=loads",
                         "--spring.autoconfigure.exclude=org.springframework.boot.autoconfigure.jdbc.DataSourceAutoConfiguration",
-                        "--spring.threads.virtual.enabled=" + plan.virtualThreads(),
                         "--logging.config=classpath:campaign/logback-node.xml",
                         "--logging.level.org.hatask.internal.link.LinkTransport=debug",
                         "--management.endpoints.web.exposure.include=ha",

@@ -12,7 +12,7 @@ import org.hatask.campaign.programs.scenario.Dice;
 /**
  * The cluster and the loads of one seed.
  *
- * @param virtualThreads has no effect before Java 21
+ * @param virtualThreads whether the nodes run requests and tasks on virtual threads
  * @param light loads with small values and bursts below the limit of threads, which must make no node sick
  * @param heavy loads with large values or many calls
  * @param fanOuts loads whose methods need CPU time and working memory
