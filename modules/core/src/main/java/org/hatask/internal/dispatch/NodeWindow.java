@@ -23,6 +23,11 @@ final class NodeWindow {
     private static final Duration QUICK_CALL = Duration.ofMillis(50);
     private static final int MAX_EXTRA_PLACES = 100;
 
+    /** With so many outcomes, chance rarely separates the failure rates of two equal nodes by the {@link #CLEAR_DIFFERENCE}. */
+    private static final int RATED_OUTCOMES = 32;
+
+    private static final double CLEAR_DIFFERENCE = 0.2;
+
     /** After this time, a heartbeat shows better than the last report of a waiting call whether the node has a free slot. */
     private static final Duration REPORT_LIFETIME = Duration.ofSeconds(1);
 
@@ -31,7 +36,12 @@ final class NodeWindow {
     /** The starts of the calls that have thrown and still keep their places closed, earliest first. */
     private final Queue<Long> failedStarts = new PriorityQueue<>((a, b) -> Long.signum(a - b));
 
-    private long failuresInARow;
+    /** The share of the recent attempts that have thrown, as a moving average. */
+    private double failureRate;
+
+    /** Starts with one assumed success, so that the first exception has less weight. */
+    private int outcomes = 1;
+
     private int occupied;
     private int extraPlaces;
 
@@ -116,31 +126,42 @@ final class NodeWindow {
 
     /** Keeps the place closed for as long as a success would have occupied it. Otherwise a node that throws would take most calls. */
     void onException(long start, boolean othersWait) {
-        failuresInARow++;
+        recordOutcome(/* threw= */ true);
         if (othersWait) {
             failedStarts.add(start);
         }
     }
 
-    /** Opens the places that exceptions have closed, on each node unless a node with fewer failures in a row is running a call. */
+    /**
+     * Opens the places that exceptions have closed on each node, unless the better nodes that are running calls throw much less often. Bad
+     * input throws on all nodes alike, and must not cost them their slots.
+     */
     static void reopenUnlessBetterElsewhere(Collection<NodeWindow> windows, long now) {
-        long fewestFailures = Long.MAX_VALUE;
         for (NodeWindow window : windows) {
-            // A node that has just handed a call back runs the calls of other callers.
-            if (window.occupied > 0 || window.closedPlaces(now) > 0) {
-                fewestFailures = Math.min(fewestFailures, window.failuresInARow);
-            }
-        }
-        for (NodeWindow window : windows) {
-            // One success does not show that a node has stopped throwing in most of its calls.
-            if (fewestFailures >= Math.max(1, window.failuresInARow)) {
+            if (!window.failedStarts.isEmpty() && !window.isClearlyWorseThan(windows, now)) {
                 window.failedStarts.clear();
             }
         }
     }
 
+    private boolean isClearlyWorseThan(Collection<NodeWindow> windows, long now) {
+        double elsewhere = windows.stream()
+                // A node that has just handed a call back runs the calls of other callers.
+                .filter(other -> other.occupied > 0 || other.closedPlaces(now) > 0)
+                .mapToDouble(other -> other.failureRate)
+                .filter(rate -> rate < failureRate)
+                .average()
+                .orElse(failureRate);
+        return failureRate - elsewhere >= CLEAR_DIFFERENCE;
+    }
+
+    private void recordOutcome(boolean threw) {
+        outcomes = Math.min(outcomes + 1, RATED_OUTCOMES);
+        failureRate += ((threw ? 1 : 0) - failureRate) / outcomes;
+    }
+
     void onSuccess(long start, long now, boolean othersWait) {
-        failuresInARow = 0;
+        recordOutcome(/* threw= */ false);
         successes.add(now - start);
         if (now - start > QUICK_CALL.toNanos()) {
             removeExtraPlace();

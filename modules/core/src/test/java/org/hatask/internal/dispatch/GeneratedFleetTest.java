@@ -9,7 +9,9 @@ import static org.hatask.internal.dispatch.SimulatedFleet.SECOND;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
@@ -26,6 +28,7 @@ import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Compares the fan-outs on generated fleets with the <em>ideal queue</em>, which all slots share, and which needs no time for messages. For
@@ -138,7 +141,7 @@ class GeneratedFleetTest {
     void aNodeGetsHardlyMoreCallsByThrowing(long seed) {
         random = new SplittableRandom(seed);
         retry = random.nextBoolean();
-        badInput = retry ? 0 : oneOf(0, 10, 35) / 100.0;
+        badInput = oneOf(0, 10, 35) / 100.0;
         addStayingMembers(seed, 1, 1, 2);
         List<Worker> throwing =
                 workers().skip(Math.max(1, members.size() - oneOf(1, 1, 2))).toList();
@@ -162,7 +165,8 @@ class GeneratedFleetTest {
         assertThat(onThrowing / throwingSlots)
                 .as("the starts for each slot that throws; %s", setup)
                 .isLessThan(mostGain * (starts.size() - onThrowing) / healthySlots);
-        if (retry && throwing.size() == 1) {
+        // Bad input uses up the retry budget, so that a good call may get no retry.
+        if (retry && throwing.size() == 1 && badInput == 0) {
             assertThat(calls.stream().filter(call -> call.error != null).count())
                     .as("failures; %s", setup)
                     .isZero();
@@ -174,6 +178,7 @@ class GeneratedFleetTest {
     @Extended
     void aFanOutWithBadInputIsNoSlowerThanWithGoodInput(long seed) {
         random = new SplittableRandom(seed);
+        retry = random.nextBoolean();
         badInput = oneOf(5, 35, 70, 100) / 100.0;
         addStayingMembers(seed, 1, 1, 2, 8);
 
@@ -181,6 +186,60 @@ class GeneratedFleetTest {
 
         checkEnd(setup);
         assertThat(calls).as(setup).allMatch(call -> (call.error != null) == (call.duration == BAD_INPUT));
+    }
+
+    @ParameterizedTest
+    @MethodSource("seeds")
+    @Extended
+    void badInputHardlyDelaysGoodCallsThatArriveSteadily(long seed) {
+        random = new SplittableRandom(seed);
+        retry = random.nextBoolean();
+        badInput = oneOf(10, 40, 60, 80) / 100.0;
+        SteadyLoad load = new SteadyLoad(oneOf(2, 3, 5, 10), oneOf(1, 1, 4), oneOf(1, 1, 3), oneOf(50, 70, 85), seed);
+
+        assertThat(medianOfGoodCalls(load, badInput))
+                .as("%s, bad input %.2f, retry %s", load, badInput, retry)
+                .isLessThan(1.5 * medianOfGoodCalls(load, 0));
+    }
+
+    @ParameterizedTest
+    @ValueSource(doubles = {0.4, 0.6})
+    void retriesOfBadInputKeepNoGoodCallWaitingBesideAnIdleSlot(double share) {
+        retry = true;
+
+        assertThat(medianOfGoodCalls(new SteadyLoad(5, 1, 1, 70, 1), share)).isLessThan(1.5);
+    }
+
+    /** Calls of one second that arrive at random times on healthy nodes, and keep this percentage of the slots busy. */
+    private record SteadyLoad(int nodes, int slots, int callers, int busyPercent, long seed) {}
+
+    /** Returns the median in seconds. The calls with bad input are additional, so the good calls are the same for each share. */
+    private double medianOfGoodCalls(SteadyLoad load, double badShare) {
+        fleet = new SimulatedFleet(
+                Tasks.of(Computation.class, retry ? "retriedTwice" : "once"), MILLI / 2, load.seed());
+        for (int i = 0; i < load.nodes(); i++) {
+            fleet.newWorker(load.slots(), 1).join();
+        }
+        List<Caller> from =
+                Stream.generate(fleet::newCaller).limit(load.callers()).toList();
+        SplittableRandom arrivals = new SplittableRandom(load.seed());
+        int seconds = 120;
+        int good = seconds * load.nodes() * load.slots() * load.busyPercent() / 100;
+        Map<SimulatedCall, Long> madeAt = new HashMap<>();
+        for (int i = 0; i < good / (1 - badShare); i++) {
+            Caller caller = from.get(i % from.size());
+            long duration = i < good ? SECOND : BAD_INPUT;
+            long thread = i;
+            long at = arrivals.nextLong(seconds * SECOND);
+            fleet.after(at, () -> madeAt.put(caller.call(duration, thread, 0), at));
+        }
+        fleet.runFor(seconds * SECOND);
+        fleet.runUntilCallsEnd();
+        return madeAt.keySet().stream()
+                .filter(call -> call.error == null)
+                .mapToDouble(call -> (double) (call.endedAt - madeAt.get(call)) / SECOND)
+                .sorted()
+                .toArray()[good / 2];
     }
 
     private void addStayingMembers(long seed, int... slowness) {
