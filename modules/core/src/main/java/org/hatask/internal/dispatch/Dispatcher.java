@@ -361,9 +361,11 @@ public final class Dispatcher implements AutoCloseable {
                     task.name(),
                     null);
         }
+        CompletableFuture<?> wakeUp = wakeUp(stateOf(task), wait);
         try {
-            wakeUp(stateOf(task), wait).get();
+            wakeUp.get();
         } catch (InterruptedException e) {
+            wakeUp.complete(null); // Otherwise the call would count as waiting until its timeout.
             Thread.currentThread().interrupt();
             throw new CancellationException("The caller of task " + task + " was interrupted while waiting for a node");
         } catch (ExecutionException e) {

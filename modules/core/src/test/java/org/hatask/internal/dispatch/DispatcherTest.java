@@ -3,6 +3,7 @@ package org.hatask.internal.dispatch;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.awaitility.Awaitility.await;
 import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.mockito.ArgumentMatchers.any;
@@ -262,6 +263,25 @@ class DispatcherTest {
         assertThat(thrown).succeedsWithin(PATIENCE).isInstanceOf(CancellationException.class);
         caller.join();
         assertThat(fitness.events).containsExactly("begin n2", "ended n2 Cancelled");
+    }
+
+    @Test
+    void anInterruptedOrCancelledCallNoLongerCountsAsWaiting() throws InterruptedException {
+        cluster.setMembers(List.of(), OperatorCommands.NONE);
+        Thread caller = new Thread(() -> catchThrowable(this::call));
+        caller.start();
+        CompletableFuture<Object> future = callLater();
+        List<TaskDefinition> tasks = List.of(task("quote"), task("later"));
+        await().until(() -> tasks.stream().allMatch(task -> dispatcher.waitingCalls(task) == 1));
+
+        caller.interrupt();
+        future.cancel(true);
+        caller.join();
+
+        assertThat(tasks).allSatisfy(task -> {
+            assertThat(dispatcher.waitingCalls(task)).isZero();
+            assertThat(dispatcher.statistics(task).blocked()).isNull();
+        });
     }
 
     @Test
