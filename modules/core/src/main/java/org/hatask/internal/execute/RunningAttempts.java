@@ -86,15 +86,20 @@ public final class RunningAttempts {
 
     // --- stopping
 
+    /** Stops an attempt after its deadline. The watchdog and a local caller both do so, and only the first of them logs the timeout. */
     void stopIfOverdue(RunningAttempt runningAttempt, long now) {
-        if (runningAttempt.isOverdue(now) && !runningAttempt.isCancelled()) {
+        if (!runningAttempt.isOverdue(now)) {
+            return;
+        }
+        String stack =
+                runningAttempt.stopState().stopWithStack(StopCause.TIMED_OUT, () -> mayReadStack(runningAttempt));
+        if (stack != null) {
             log.warn(
                     "Task {} exceeded its timeout of {}; interrupting it."
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
                     runningAttempt.details(),
                     runningAttempt.details().timeoutText(),
-                    sampleStack(runningAttempt, now));
-            runningAttempt.stopState().stop(StopCause.TIMED_OUT);
+                    stack);
         }
     }
 
@@ -109,7 +114,7 @@ public final class RunningAttempts {
     }
 
     private void stop(String taskId, int attemptNumber, StopCause cause, String reason) {
-        find(taskId, attemptNumber).forEach(runningAttempt -> logAndStop(runningAttempt, cause, reason));
+        find(taskId, attemptNumber).forEach(runningAttempt -> stopAndLog(runningAttempt, cause, reason));
     }
 
     private Stream<RunningAttempt> find(String taskId, int attemptNumber) {
@@ -133,25 +138,24 @@ public final class RunningAttempts {
      * Stops the attempt, and logs its stack if most of its time is over. The timeout of a remote or nested call
      * expires at the caller first, and then reaches the attempt as a cancellation.
      */
-    void logAndStop(RunningAttempt runningAttempt, StopCause cause, String reason) {
+    void stopAndLog(RunningAttempt runningAttempt, StopCause cause, String reason) {
         boolean isLate = runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0;
-        if (!runningAttempt.isCancelled() && (isLate || runningAttempt.isDurable())) {
+        String stack = runningAttempt.stopState().stopWithStack(cause, () -> isLate && mayReadStack(runningAttempt));
+        if (stack != null && (isLate || runningAttempt.isDurable())) {
             log.info(
                     "Interrupting task {} after {}: {}{}",
                     runningAttempt.details(),
                     Durations.format(runningAttempt.runningFor()),
                     reason,
-                    isLate ? sampleStack(runningAttempt, nanoTime.getAsLong()) : "");
+                    stack);
         } else {
             log.debug("Cancelling task {}: {}", runningAttempt.details(), reason);
         }
-        runningAttempt.stopState().stop(cause);
     }
 
     /** Reading a stack can pause all threads. In an overload, a pause for each timeout would delay heartbeats and leases. */
-    private String sampleStack(RunningAttempt attempt, long now) {
-        boolean isDue = attempt.stopState().thread() != null && stackThrottle.allows(attempt.task(), "stack", now);
-        return isDue ? attempt.stopState().describeStack() : "";
+    private boolean mayReadStack(RunningAttempt attempt) {
+        return stackThrottle.allows(attempt.task(), "stack", nanoTime.getAsLong());
     }
 
     /**

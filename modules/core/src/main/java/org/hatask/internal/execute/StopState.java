@@ -1,6 +1,7 @@
 package org.hatask.internal.execute;
 
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * and to interrupt its thread; the method may ignore the interrupt and keep running.
  *
  * <p>The monitor of this object guards the thread and the stop cause. An interrupt therefore reaches the thread only
- * during this attempt, and never during the thread's next job.
+ * during this attempt, and never during the thread's next job. For the same reason, a stack is always that of this attempt.
  */
 final class StopState {
 
@@ -68,8 +69,8 @@ final class StopState {
     }
 
     /** Returns the stack of the method as the last sentence of a log message, or an empty string if no thread runs the method. */
-    String describeStack() {
-        Thread current = thread();
+    synchronized String describeStack() {
+        Thread current = thread;
         if (current == null) {
             return "";
         }
@@ -104,11 +105,24 @@ final class StopState {
 
     /** Stops the attempt by starting its callbacks and interrupting its thread. Only the first call has an effect. */
     void stop(StopCause reason) {
+        stopWithStack(reason, () -> false);
+    }
+
+    /**
+     * Reads the stack and then {@linkplain #stop stops} the attempt, so that no other stop can come between the two.
+     *
+     * @param needsStack is asked only if a thread runs the method, and must not block
+     * @return the {@linkplain #describeStack stack} or an empty string; null if another stop came first
+     */
+    @Nullable
+    String stopWithStack(StopCause reason, BooleanSupplier needsStack) {
         Runnable action;
+        String stack;
         synchronized (this) {
             if (stopCause != null) {
-                return;
+                return null;
             }
+            stack = thread != null && needsStack.getAsBoolean() ? describeStack() : "";
             stopCause = reason;
             stoppedNanos = nanoTime.getAsLong();
             action = onStop;
@@ -122,6 +136,7 @@ final class StopState {
         if (action != null) {
             action.run();
         }
+        return stack;
     }
 
     /** Stops the attempt between two steps. A drain keeps waiting for the method, because its time is not over. */

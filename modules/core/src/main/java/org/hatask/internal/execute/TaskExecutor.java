@@ -235,7 +235,7 @@ public final class TaskExecutor implements AutoCloseable {
                 abandoned.incrementAndGet();
                 runningAttempt.outcome().thenRun(abandoned::decrementAndGet);
                 attempts.stopIfOverdue(runningAttempt, nanoTime.getAsLong());
-                attempts.logAndStop(runningAttempt, StopCause.CALLER_GAVE_UP, "its caller stopped waiting");
+                attempts.stopAndLog(runningAttempt, StopCause.CALLER_GAVE_UP, "its caller stopped waiting");
             }
         });
         if (onCallerThread) {

@@ -7,6 +7,10 @@ import static org.hatask.internal.cluster.NodeBuilder.aNode;
 import static org.mockito.Mockito.mock;
 import static org.mockito.Mockito.when;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.UnsynchronizedAppenderBase;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -67,6 +71,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Mockito;
+import org.slf4j.LoggerFactory;
 import org.slf4j.MDC;
 import org.springframework.beans.factory.support.StaticListableBeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -187,9 +192,16 @@ class TaskExecutorTest {
     }
 
     @AfterEach
-    void close() {
+    void close() throws InterruptedException {
         desk.leave.countDown();
         executor.close();
+        // The watchdog logs a timeout after the stop, and that line must not reach the log of the next test.
+        watchdogThread().join();
+    }
+
+    private Thread watchdogThread() {
+        Object watchdog = ReflectionTestUtils.getField(executor, "watchdog");
+        return (Thread) ReflectionTestUtils.getField(watchdog, "thread");
     }
 
     private long nanoTime() {
@@ -536,8 +548,7 @@ class TaskExecutorTest {
 
     @Test
     void anAttemptWakesTheWatchdogOfAnIdleNode() throws InterruptedException {
-        Object owner = ReflectionTestUtils.getField(executor, "watchdog");
-        Thread watchdog = (Thread) ReflectionTestUtils.getField(owner, "thread");
+        Thread watchdog = watchdogThread();
         await().until(() -> Stream.of(watchdog.getStackTrace())
                 .anyMatch(frame -> frame.getMethodName().equals("timedWait")));
         CompletableFuture<Outcome> outcome = executor.submit(attempt("hold"), () -> new Object[] {"a"}, null);
@@ -924,9 +935,72 @@ class TaskExecutorTest {
             assertThat(outcome).succeedsWithin(LONG);
         }
 
-        assertThat(output.getAll().lines().filter(line -> line.contains("exceeded its timeout of")))
+        await().untilAsserted(() -> assertThat(output.getAll().lines())
+                .filteredOn(line -> line.contains("exceeded its timeout of"))
                 .map(line -> line.contains("The stack of its thread"))
-                .containsExactly(true, false, false, true);
+                .containsExactly(true, false, false, true));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTimeoutThatTheCallerAlsoNoticesIsLoggedOnceWithTheStackOfTheMethod(boolean remote) throws Exception {
+        CompletableFuture<Outcome> outcome = local(attempt("hold"), () -> desk.hold("a"));
+        desk.entered.await();
+
+        try (BlockedLog log = new BlockedLog()) {
+            pass(LONG);
+            await().until(() -> !log.messages.isEmpty());
+            if (remote) {
+                executor.attempts().cancel("t1", 1, "test");
+            } else {
+                outcome.cancel(true);
+            }
+
+            assertThat(log.messages).singleElement().asString().contains("exceeded its timeout", "Desk.hold(");
+        }
+    }
+
+    @Test
+    void aBlockedLogDoesNotDelayTheInterruptOfATimeout() throws InterruptedException {
+        CompletableFuture<Outcome> outcome = local(attempt("hold"), () -> desk.hold("a"));
+        desk.entered.await();
+
+        try (BlockedLog log = new BlockedLog()) {
+            pass(LONG);
+            await().until(() -> !log.messages.isEmpty());
+
+            assertThat(outcome).succeedsWithin(Duration.ofSeconds(20)).isInstanceOf(Outcome.Unknown.class);
+        }
+    }
+
+    /** Records the messages about stops, and blocks each thread that logs one, except that of the test. */
+    private static final class BlockedLog extends UnsynchronizedAppenderBase<ILoggingEvent> implements AutoCloseable {
+
+        final List<String> messages = new CopyOnWriteArrayList<>();
+        private final Logger logger = (Logger) LoggerFactory.getLogger(RunningAttempts.class);
+        private final Thread testThread = Thread.currentThread();
+        private final CompletableFuture<Void> closed = new CompletableFuture<>();
+
+        BlockedLog() {
+            start();
+            logger.addAppender(this);
+        }
+
+        @Override
+        protected void append(ILoggingEvent event) {
+            if (event.getLevel().isGreaterOrEqual(Level.INFO)) {
+                messages.add(event.getFormattedMessage());
+                if (Thread.currentThread() != testThread) {
+                    closed.join();
+                }
+            }
+        }
+
+        @Override
+        public void close() {
+            logger.detachAppender(this);
+            closed.complete(null);
+        }
     }
 
     @Test
