@@ -92,8 +92,9 @@ final class TaskCountsRefresher<T> {
             return;
         }
         if (shouldWait) {
-            // After the timeout the query continues, and a later scrape gets the result.
-            Timeouts.completeAfter(finished, null, MAX_WAIT.toNanos()).join();
+            // After the timeout the query continues, and a later scrape gets the result. Completing the future
+            // itself would drop a query that has not started yet.
+            Timeouts.completeAfter(finished.copy(), null, MAX_WAIT.toNanos()).join();
         }
     }
 

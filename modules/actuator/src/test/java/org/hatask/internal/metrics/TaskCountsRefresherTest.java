@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -73,6 +75,18 @@ class TaskCountsRefresherTest {
         pending();
 
         assertThat(Duration.ofNanos(System.nanoTime() - start)).isGreaterThanOrEqualTo(TaskCountsRefresher.MAX_WAIT);
+    }
+
+    @Test
+    void aQueryThatStartsAfterTheScrapeHasStoppedWaitingStillDeliversItsFigures() {
+        List<Runnable> queued = new ArrayList<>();
+        TaskCountsRefresher<TaskCounts> delayed =
+                new TaskCountsRefresher<>(this::queryStore, REFRESH_INTERVAL, queued::add, nanos::get);
+        assertThat(delayed.counts()).isEmpty();
+
+        queued.forEach(Runnable::run);
+
+        assertThat(delayed.counts()).isPresent();
     }
 
     @Test
