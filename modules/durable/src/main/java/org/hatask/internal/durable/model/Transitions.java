@@ -169,11 +169,19 @@ public final class Transitions {
                 draft.endClaim(TaskState.PARKED, now);
             } else {
                 continueOrFail(task, draft, now, reason);
-                if (countsAsDeath && draft.nodeDeaths > 1 && draft.state == TaskState.PENDING) {
+                if (countsAsDeath && draft.state == TaskState.PENDING && (draft.nodeDeaths > 1 || followsUncountedLoss(task, now))) {
                     draft.endClaim(TaskState.PENDING, now.plus(WAIT_AFTER_SECOND_DEATH));
                 }
             }
         });
+    }
+
+    /** In a backlog of short tasks, the first attempt is claimed in advance. Its crash is excused, but the node is still dead. */
+    private static boolean followsUncountedLoss(TaskRecord task, Instant now) {
+        return !task.lostAdvancing().contains(task.attempt())
+                && task.attempts().stream()
+                        .filter(each -> each.number() == task.attempt() - 1 && each.excused() && each.end() == TaskAttempt.End.LOST)
+                        .anyMatch(each -> now.minus(WAIT_AFTER_SECOND_DEATH).isBefore(each.endedAt()));
     }
 
     /**
@@ -230,10 +238,9 @@ public final class Transitions {
                 draft.nodeDeaths = task.lostAdvancing().isEmpty() ? task.nodeDeaths() - 1 : recountDeaths(draft);
             }
             Instant lostAt = Objects.requireNonNull(task.lastAttempt()).endedAt();
-            if (task.state() == TaskState.PENDING
-                    && draft.nodeDeaths <= 1
-                    && task.dueAt().minus(WAIT_AFTER_SECOND_DEATH).equals(lostAt)) {
-                draft.endClaim(TaskState.PENDING, lostAt);
+            boolean waitsAfterDeath = task.state() == TaskState.PENDING && task.dueAt().minus(WAIT_AFTER_SECOND_DEATH).equals(lostAt);
+            if (waitsAfterDeath && draft.nodeDeaths <= 1) {
+                draft.endClaim(TaskState.PENDING, Objects.requireNonNull(lostAt));
             }
             if (task.state() == TaskState.PARKED
                     && draft.nodeDeaths < task.nodeDeaths()

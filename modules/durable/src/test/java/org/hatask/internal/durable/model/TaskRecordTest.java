@@ -368,6 +368,16 @@ class TaskRecordTest {
     }
 
     @Test
+    void aTaskAlsoWaitsIfItsFirstCountedDeathCloselyFollowsAnExcusedOne() {
+        TaskRecord rerun = restarted(Transitions.markLost(Transitions.excuseAttempt(running(1), 1), LATER, "died", 3));
+        Instant muchLater = LATER.plusSeconds(60);
+
+        assertThat(Transitions.markLost(rerun, LATER, "died", 3).dueAt()).isEqualTo(muchLater);
+        assertThat(Transitions.markLost(rerun, muchLater, "died", 3).isDue(muchLater)).isTrue();
+        assertThat(Transitions.markLostAdvancing(rerun, LATER, "died", 3).isDue(LATER)).isTrue();
+    }
+
+    @Test
     void aNodeThatHasSurvivedEndsTheWaitAfterTheSecondDeathButNoOtherWait() {
         TaskRecord twice =
                 Transitions.markLost(restarted(Transitions.markLost(running(1), LATER, "died", 3)), LATER, "died", 3);

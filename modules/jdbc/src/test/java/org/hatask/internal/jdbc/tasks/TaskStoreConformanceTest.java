@@ -1723,6 +1723,10 @@ public abstract class TaskStoreConformanceTest {
             assertThat(claimed.attempt()).isEqualTo(claimNo);
             assertThat(lost.failures()).isZero();
             assertThat(lost.nodeDeaths()).isEqualTo(claimNo - 1);
+            if (claimNo > 1) {
+                assertThat(store.claim(inAdvance)).isEmpty();
+                change(Transitions.runNow(lost, store.now()));
+            }
         }
     }
 

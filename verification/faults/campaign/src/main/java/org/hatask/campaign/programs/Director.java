@@ -26,7 +26,7 @@ record Director(
         AimedRound round, Clients clients, Faults faults, Operator operator, Journal<Event> journal, Path directory) {
 
     /** Longer than the checker lets a task wait. */
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration PATIENCE = Duration.ofSeconds(150);
 
     /** Leaves a failing node the time to notice its failures, as in a steady stream of work. */
     private static final Duration STREAM_GAP = Duration.ofMillis(40);

@@ -388,8 +388,8 @@ public final class CampaignCluster implements AutoCloseable {
 
     /** Stops the callers, waits for the calls in progress and for the ledger, and then stops all nodes gracefully. */
     public void stop() {
-        // Such a task waits for a minute, in which its schedule would seem to have stopped.
-        Polling.until(SETTLE_TIMEOUT, () -> !new LedgerTable(taskStoreUrl).hasTaskAfterSecondCrash());
+        // Such a task may wait for a minute, in which its schedule would seem to have stopped.
+        Polling.until(SETTLE_TIMEOUT, () -> !new LedgerTable(taskStoreUrl).hasTaskAfterCrash());
         nodes().forEach(node -> post(node, "/campaign/quiet"));
         Polling.until(
                 Duration.ofSeconds(20),

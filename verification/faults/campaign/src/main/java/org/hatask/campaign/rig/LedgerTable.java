@@ -20,9 +20,9 @@ public final class LedgerTable {
                 "CREATE TABLE ledger (name VARCHAR(100) PRIMARY KEY, kind VARCHAR(10) NOT NULL, balance BIGINT NOT NULL)");
     }
 
-    /** Returns whether any task, also a scheduled run, has yet to finish the attempt that follows its second crash. */
-    public boolean hasTaskAfterSecondCrash() {
-        return !jdbc.queryForList("SELECT id FROM ha_task WHERE node_deaths > 1 AND state IN ('PENDING', 'RUNNING')")
+    /** Returns whether any task, also a scheduled run, is unfinished after a crash. */
+    public boolean hasTaskAfterCrash() {
+        return !jdbc.queryForList("SELECT id FROM ha_task WHERE node_deaths > 0 AND state IN ('PENDING', 'RUNNING')")
                 .isEmpty();
     }
 

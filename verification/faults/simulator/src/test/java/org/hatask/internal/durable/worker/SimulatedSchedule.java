@@ -23,6 +23,7 @@ import org.hatask.internal.coordination.Simulation;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.durable.model.ClaimRequest;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
 import org.hatask.internal.durable.model.Transitions;
@@ -75,6 +76,7 @@ public final class SimulatedSchedule {
     private @Nullable Instant unfinished;
 
     private long failedRuns;
+    private String lastRunId = "";
     private int started;
 
     /**
@@ -106,12 +108,23 @@ public final class SimulatedSchedule {
 
     /** Checks that the schedule is running after a quiet period. Returns the problem, or null. */
     public @Nullable String checkRecovery() {
-        return expected == null || expected.isBefore(store.now().minus(LONGEST_GAP))
+        return expected == null || (expected.isBefore(store.now().minus(LONGEST_GAP)) && !hasWaitedAfterSecondLoss())
                 ? "the schedule has not run since " + expected + ", and it is " + store.now()
                 : null;
     }
 
+    /** Such a run is due a minute after the loss, and the gap counts from then. */
+    private boolean hasWaitedAfterSecondLoss() {
+        Instant since = store.now().minus(LONGEST_GAP).minusSeconds(60);
+        return store.find(lastRunId).stream()
+                .flatMap(run -> run.attempts().stream())
+                .filter(attempt -> attempt.end() == TaskAttempt.End.LOST)
+                .skip(1)
+                .anyMatch(attempt -> attempt.endedAt().isAfter(since));
+    }
+
     private void onRunStarted(Worker worker, TaskRecord run) {
+        lastRunId = run.id();
         Instant planned = run.schedule().scheduledFor();
         eventLog.accept(worker + " starts the run planned for " + planned);
         if (run.attempt() > 1) {
