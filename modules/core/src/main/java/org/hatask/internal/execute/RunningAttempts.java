@@ -177,14 +177,15 @@ public final class RunningAttempts {
     }
 
     private static void stopOrphan(RunningAttempt runningAttempt) {
-        if (!runningAttempt.isCancelled() && runningAttempt.stopState().hasStarted()) {
+        boolean wasRunning = !runningAttempt.isCancelled() && runningAttempt.stopState().hasStarted();
+        runningAttempt.stopState().stop(StopCause.CALLER_GONE); // First, because an appender may block.
+        if (wasRunning) {
             Attempt attempt = runningAttempt.details();
             log.info(
                     "Interrupting task {}, because the calling node {} has left the cluster",
                     attempt,
                     attempt.callerNode());
         }
-        runningAttempt.stopState().stop(StopCause.CALLER_GONE);
     }
 
     void stopMasterTasks(Partition partition, long epoch) {
