@@ -37,9 +37,6 @@ public final class Experiment {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int REQUESTS_PER_SECOND = 15;
 
-    /** How long the requests have their full rate before a fault. */
-    private static final Duration WARM_UP = Duration.ofSeconds(3);
-
     /** How long the requests continue after a recovery, in which a lease can still expire. */
     private static final Duration AFTERMATH = Duration.ofSeconds(4);
 
@@ -47,8 +44,11 @@ public final class Experiment {
     private final MachineCluster cluster;
     private final @Nullable ReceiptDatabase database;
 
-    /** @param properties further properties of the nodes */
-    record Plan(Setup setup, List<Fault> faults, List<String> properties) {}
+    /**
+     * @param warmUpSeconds how long the requests have their full rate before each fault
+     * @param properties further properties of the nodes
+     */
+    record Plan(Setup setup, List<Fault> faults, int warmUpSeconds, List<String> properties) {}
 
     private Experiment(MachineCluster cluster, @Nullable ReceiptDatabase database) {
         this.cluster = cluster;
@@ -87,17 +87,17 @@ public final class Experiment {
             Experiment experiment =
                     new Experiment(new MachineCluster(plan.setup(), properties, router, directory), database);
             for (Fault fault : plan.faults()) {
-                observations.println(JSON.writeValueAsString(experiment.play(fault)));
+                observations.println(JSON.writeValueAsString(experiment.play(fault, Duration.ofSeconds(plan.warmUpSeconds()))));
             }
         }
     }
 
-    private Observation play(Fault fault) throws IOException, InterruptedException {
+    private Observation play(Fault fault, Duration warmUp) throws IOException, InterruptedException {
         TestMachine victim = cluster.arrange(fault.victim);
         CompletableFuture<Void> end = new CompletableFuture<>();
         Map<Page, CompletableFuture<List<Response>>> loads = startRequests(cluster.except(victim), end);
         // The random part moves the fault between the heartbeats and the ticks.
-        Polling.pause(WARM_UP.plusMillis(ThreadLocalRandom.current().nextInt(1000)));
+        Polling.pause(warmUp.plusMillis(ThreadLocalRandom.current().nextInt(1000)));
         cluster.awaitAgreement();
         Journal journal = cluster.journal();
         long stopsBefore = journal.count(Journal.Event.BEAN_STOPPED);

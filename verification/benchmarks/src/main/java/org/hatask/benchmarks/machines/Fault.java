@@ -9,7 +9,7 @@ import static org.hatask.benchmarks.machines.Fault.Victim.WORKER;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** What happens to which machine. Each constant is a row of the table. */
+/** A failure, and the machine that has it. Each constant is a row of the table. */
 enum Fault {
     DEAD_WORKER(WORKER, TestMachine::die),
     DEAD_MASTER(MASTER, TestMachine::die),
@@ -22,7 +22,7 @@ enum Fault {
     LEADER_PAUSED_4S(LEADER, machine -> machine.pauseZooKeeper(Duration.ofSeconds(4))),
     SERVER_PAUSED_4S(MASTERS_SERVER, machine -> machine.pauseZooKeeper(Duration.ofSeconds(4)));
 
-    /** What the machine carries. Only the last kind has both the master and the leader. */
+    /** The roles on the failing machine. Only the last kind has both the master and the leader. */
     enum Victim {
         /** Neither the master, nor its ZooKeeper server, nor the leader. */
         WORKER,

@@ -37,6 +37,7 @@ public final class MachineDeathBenchmark {
         List<Setup> setups = parse(Setup.values(), arguments.text("only", "stock,recipe,postgresql"));
         List<Fault> faults = parse(Fault.values(), arguments.text("faults", DEATHS));
         int rounds = arguments.number("rounds", 3, 1);
+        int warmUp = arguments.number("warm-up-seconds", 3, 0);
         List<String> properties = Arguments.words(arguments.text("properties", ""));
         Path logs = Path.of(arguments.text("logs", System.getProperty("java.io.tmpdir")));
         arguments.rejectUnknownOptions();
@@ -51,14 +52,14 @@ public final class MachineDeathBenchmark {
             Collections.nCopies(rounds, faults).forEach(played::addAll);
             played.removeIf(fault -> !fault.appliesTo(setup));
             Path directory = Files.createTempDirectory(Files.createDirectories(logs), name(setup) + "-");
-            measure(new Experiment.Plan(setup, played, properties), directory.toAbsolutePath());
+            measure(new Experiment.Plan(setup, played, warmUp, properties), directory.toAbsolutePath());
         }
     }
 
     private static void measure(Experiment.Plan plan, Path directory) throws IOException {
         String setup = name(plan.setup());
         System.out.println("\nPlaying " + plan.faults().size() + " faults with the setup " + setup
-                + ". Each takes up to a minute.");
+                + ". Each takes about a minute.");
         Rounds figures = new Rounds();
         Experiment.run(plan, directory, seen -> {
             System.out.println(seen);

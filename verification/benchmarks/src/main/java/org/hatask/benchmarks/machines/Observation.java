@@ -3,7 +3,7 @@ package org.hatask.benchmarks.machines;
 import java.util.List;
 
 /**
- * What the users of the two other machines noticed of one fault.
+ * The effects of one fault on the users of the two other machines.
  *
  * @param failedWithoutRetry the failed calls of the {@code ANY} task without {@code retry}
  * @param otherFailures the responses of all other failed requests
