@@ -42,7 +42,12 @@ public final class HttpLoad {
     }
 
     public static HttpLoad onLoopback(Executor threads, List<Integer> ports, String path) {
-        return new HttpLoad(threads, ports.stream().map(port -> new InetSocketAddress("127.0.0.1", port)).toList(), path);
+        return new HttpLoad(
+                threads,
+                ports.stream()
+                        .map(port -> new InetSocketAddress("127.0.0.1", port))
+                        .toList(),
+                path);
     }
 
     /** Sends requests at this rate to each node, and returns after the last one has started. */
@@ -52,8 +57,8 @@ public final class HttpLoad {
             long due = start + i * 1_000_000_000L / perSecond;
             LockSupport.parkNanos(due - System.nanoTime());
             for (InetSocketAddress server : servers) {
-                responses.add(
-                        CompletableFuture.supplyAsync(() -> new Response(due, get(server), System.nanoTime()), threads));
+                responses.add(CompletableFuture.supplyAsync(
+                        () -> new Response(due, get(server), System.nanoTime()), threads));
             }
         }
         return this;

@@ -53,7 +53,8 @@ final class AllowedClasses implements ClassRules {
     private static final Pattern SHORT_NAME = Pattern.compile("\\w{1,300}");
 
     /** Group 1 is the organization: {@code com.acme} in {@code com.acme.shop}, and {@code acme} in {@code acme.shop}. */
-    private static final Pattern ORGANIZATION = Pattern.compile("((?:(?:com|org|net|edu|gov|dev|[a-z]{2})\\.)?[^.]+).*");
+    private static final Pattern ORGANIZATION =
+            Pattern.compile("((?:(?:com|org|net|edu|gov|dev|[a-z]{2})\\.)?[^.]+).*");
 
     private static final String PROBLEM_DETAIL = "org.springframework.http.ProblemDetail";
 

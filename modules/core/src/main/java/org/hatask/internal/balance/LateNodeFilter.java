@@ -16,7 +16,8 @@ public record LateNodeFilter(NodeChooser balancer, Predicate<Node> isLate) imple
 
     @Override
     public Optional<Node> choose(TaskDefinition task, @Nullable String key, List<Node> candidates) {
-        List<Node> responsive = task.placement().takesAnyNode() ? RoleRouter.filter(candidates, isLate.negate()) : candidates;
+        List<Node> responsive =
+                task.placement().takesAnyNode() ? RoleRouter.filter(candidates, isLate.negate()) : candidates;
         if (responsive.isEmpty() || responsive.size() == candidates.size()) {
             return balancer.choose(task, key, candidates);
         }

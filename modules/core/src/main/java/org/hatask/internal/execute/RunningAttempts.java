@@ -177,7 +177,8 @@ public final class RunningAttempts {
     }
 
     private static void stopOrphan(RunningAttempt runningAttempt) {
-        boolean wasRunning = !runningAttempt.isCancelled() && runningAttempt.stopState().hasStarted();
+        boolean wasRunning =
+                !runningAttempt.isCancelled() && runningAttempt.stopState().hasStarted();
         runningAttempt.stopState().stop(StopCause.CALLER_GONE); // First, because an appender may block.
         if (wasRunning) {
             Attempt attempt = runningAttempt.details();

@@ -148,11 +148,17 @@ public final class Reachability {
      */
     private void updateIsolation(Node self, List<Node> others, Set<String> failingPeers) {
         List<Node> peers = others.stream().filter(Node::acceptsLinks).toList();
-        List<String> unlinked = peers.stream().filter(peer -> !transport.hasLink(peer)).map(Node::id).toList();
+        List<String> unlinked = peers.stream()
+                .filter(peer -> !transport.hasLink(peer))
+                .map(Node::id)
+                .toList();
         List<String> cutOff = unlinked.stream().filter(failingPeers::contains).toList();
         if (!isolated && cutOff.size() * 2 > peers.size() + 1) {
             isolated = true;
-            log.info("Node {} has no link to {}. Until its links work, it is elected only as the last resort", self.id(), cutOff);
+            log.info(
+                    "Node {} has no link to {}. Until its links work, it is elected only as the last resort",
+                    self.id(),
+                    cutOff);
         } else if (isolated && !peers.isEmpty() && unlinked.size() * 2 <= peers.size()) {
             isolated = false;
             log.info("Node {} has links again, and is no longer the last resort in elections", self.id());

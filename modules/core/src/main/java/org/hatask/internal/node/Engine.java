@@ -147,7 +147,8 @@ public final class Engine implements SmartInitializingSingleton, AutoCloseable {
         transport = newTransport(linkPort != null ? linkPort.connector() : Objects.requireNonNull(memoryPort));
         reachability = new Reachability(
                 new StoreLinkReports(cluster.store()), cluster.state(), transport, settings.generatedKey());
-        marks = new MarkPublisher(cluster, executor, runHealth, watchdog, reachability, this::tasks, context, idleSleep);
+        marks = new MarkPublisher(
+                cluster, executor, runHealth, watchdog, reachability, this::tasks, context, idleSleep);
 
         retryBudget = new RetryBudget(settings.retryShare(), RetryBudget.MIN_PER_SECOND, System::nanoTime);
         chooser = new LateNodeFilter(new LoadBalancerNodeChooser(this::findLoadBalancer), transport::isLate);

@@ -107,7 +107,9 @@ final class RoleReadiness implements ClusterListener {
             if (applicationIsReady && !stopping && shouldBeReady != publishedReady) {
                 publishedReady = shouldBeReady;
                 AvailabilityChangeEvent.publish(
-                        context, this, shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
+                        context,
+                        this,
+                        shouldBeReady ? ReadinessState.ACCEPTING_TRAFFIC : ReadinessState.REFUSING_TRAFFIC);
             }
         } finally {
             lock.unlock();

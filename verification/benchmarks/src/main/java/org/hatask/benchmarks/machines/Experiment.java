@@ -87,7 +87,8 @@ public final class Experiment {
             Experiment experiment =
                     new Experiment(new MachineCluster(plan.setup(), properties, router, directory), database);
             for (Fault fault : plan.faults()) {
-                observations.println(JSON.writeValueAsString(experiment.play(fault, Duration.ofSeconds(plan.warmUpSeconds()))));
+                observations.println(
+                        JSON.writeValueAsString(experiment.play(fault, Duration.ofSeconds(plan.warmUpSeconds()))));
             }
         }
     }
@@ -118,7 +119,8 @@ public final class Experiment {
         List<String> violations = journal.violations();
         double durableTaskSeconds = 0;
         if (database != null) {
-            violations.addAll(database.awaitReceipts(loads.get(Page.DURABLE).join().size()));
+            violations.addAll(
+                    database.awaitReceipts(loads.get(Page.DURABLE).join().size()));
             durableTaskSeconds = database.longestSeconds();
             database.deleteReceipts();
         }
@@ -136,11 +138,14 @@ public final class Experiment {
     }
 
     /** Returns when each page gets its full rate. */
-    private Map<Page, CompletableFuture<List<Response>>> startRequests(List<TestMachine> targets, CompletableFuture<?> end) throws InterruptedException {
+    private Map<Page, CompletableFuture<List<Response>>> startRequests(
+            List<TestMachine> targets, CompletableFuture<?> end) throws InterruptedException {
         List<InetSocketAddress> addresses =
                 targets.stream().map(TestMachine::webAddress).toList();
         Map<Page, CompletableFuture<List<Response>>> loads = new EnumMap<>(Page.class);
-        List<Page> pages = Stream.of(Page.values()).filter(page -> page != Page.DURABLE || database != null).toList();
+        List<Page> pages = Stream.of(Page.values())
+                .filter(page -> page != Page.DURABLE || database != null)
+                .toList();
         CountDownLatch fullRate = new CountDownLatch(pages.size());
         for (Page page : pages) {
             HttpLoad load = new HttpLoad(threads, addresses, "/" + page);

@@ -35,7 +35,12 @@ import org.springframework.web.bind.annotation.RestController;
 /** The web application of a machine, with the default settings of Tomcat and HikariCP. The arguments are its properties. */
 @Configuration(proxyBeanMethods = false)
 @EnableAutoConfiguration
-@Import({MachineNode.Calls.class, MachineNode.Receipts.class, MachineNode.Feed.class, DataSourcePoolMetadataProvidersConfiguration.class})
+@Import({
+    MachineNode.Calls.class,
+    MachineNode.Receipts.class,
+    MachineNode.Feed.class,
+    DataSourcePoolMetadataProvidersConfiguration.class
+})
 public class MachineNode {
 
     static final int PORT = 8080;

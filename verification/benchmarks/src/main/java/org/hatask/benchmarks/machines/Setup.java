@@ -36,7 +36,10 @@ enum Setup {
                 List.of("ha.zookeeper.connect-string=zk1:2181,zk2:2181,zk3:2181", "ha.zookeeper.auth=${ZK_AUTH}");
             case RECIPE -> fromGuide("properties").toList();
             case POSTGRESQL ->
-                List.of("ha.coordination.type=jdbc", "ha.jdbc.initialize-schema=always", "benchmark.database=${DB_URL}");
+                List.of(
+                        "ha.coordination.type=jdbc",
+                        "ha.jdbc.initialize-schema=always",
+                        "benchmark.database=${DB_URL}");
         };
     }
 

@@ -35,7 +35,8 @@ final class TestMachine {
     private boolean on = true;
 
     /** Starts the processes, and does not wait for them. */
-    TestMachine(int number, Setup setup, List<String> properties, NetworkNamespace router, Path directory, Journal journal)
+    TestMachine(
+            int number, Setup setup, List<String> properties, NetworkNamespace router, Path directory, Journal journal)
             throws IOException {
         this.number = number;
         this.router = router;

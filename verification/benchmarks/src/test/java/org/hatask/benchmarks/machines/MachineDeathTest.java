@@ -25,7 +25,10 @@ class MachineDeathTest {
         List<Fault> faults = List.of(Fault.DEAD_WORKER, Fault.DEAD_LEADER);
         List<Observation> observations = new ArrayList<>();
 
-        Experiment.run(new Experiment.Plan(Setup.STOCK, faults, /* warmUpSeconds= */ 3, List.of()), directory, observations::add);
+        Experiment.run(
+                new Experiment.Plan(Setup.STOCK, faults, /* warmUpSeconds= */ 3, List.of()),
+                directory,
+                observations::add);
 
         assertThat(observations).hasSameSizeAs(faults).allSatisfy(seen -> {
             assertThat(seen.otherFailures()).isEmpty();

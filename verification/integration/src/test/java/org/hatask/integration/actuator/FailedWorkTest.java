@@ -187,8 +187,8 @@ class FailedWorkTest {
                 "Task yearly has 1 failed, parked or lost run: java.lang.IllegalStateException: the books do not balance");
         assertThat(Operator.read(node("n2"), "status").get("level").asText()).isEqualTo("DEGRADED");
         // A failure is logged after it is stored, so the status can show it first.
-        await().untilAsserted(
-                () -> assertThat(output).containsPattern(" ERROR .*no mailbox bob").contains("Jobs.yearly("));
+        await().untilAsserted(() ->
+                assertThat(output).containsPattern(" ERROR .*no mailbox bob").contains("Jobs.yearly("));
         assertThat(lines(output, "WARN", "no mailbox bob")).hasSize(1);
         assertThat(lines(output, "ERROR", "no mailbox bob")).hasSize(1);
         assertThat(lines(output, "ERROR", "the books do not balance")).hasSize(1);

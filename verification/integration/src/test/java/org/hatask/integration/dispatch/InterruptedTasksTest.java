@@ -221,7 +221,8 @@ class InterruptedTasksTest {
             if (start == 2) {
                 await().until(() -> record(id).nodeDeaths() == 2);
                 TaskRecord task = record(id);
-                assertThat(task.dueAt()).isEqualTo(task.attempts().get(1).endedAt().plusSeconds(60));
+                assertThat(task.dueAt())
+                        .isEqualTo(task.attempts().get(1).endedAt().plusSeconds(60));
                 nodes.master().bean(HaTasks.class).runNow(id);
             }
         }

@@ -82,7 +82,8 @@ class LateNodeTest {
 
     @Test
     void newCallsAvoidALateNodeUntilItResponds() {
-        List<CompletableFuture<String>> calls = Stream.generate(desk::anywhere).limit(4).toList();
+        List<CompletableFuture<String>> calls =
+                Stream.generate(desk::anywhere).limit(4).toList();
 
         await().until(() -> calls.stream().allMatch(CompletableFuture::isDone));
         assertThat(join(calls)).containsOnly("n2");

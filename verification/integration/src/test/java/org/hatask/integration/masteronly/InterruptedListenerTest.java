@@ -105,7 +105,9 @@ class InterruptedListenerTest {
 
             context.publishEvent(new FeedEvent(() -> publishAndLose(context, lost)));
 
-            assertThat(Thread.interrupted()).as("the flag outside of both beans").isFalse();
+            assertThat(Thread.interrupted())
+                    .as("the flag outside of both beans")
+                    .isFalse();
             assertThat(publisherIsInterrupted).isCompletedWithValue(isStopped);
         });
     }
@@ -116,7 +118,8 @@ class InterruptedListenerTest {
             awaitRunning(context);
             Runnable poll = () -> publishAndLose(context, Partition.CLUSTER);
 
-            context.publishEvent(new Event(() -> new Thread(TaskContext.current().wrap(poll)).start()));
+            context.publishEvent(
+                    new Event(() -> new Thread(TaskContext.current().wrap(poll)).start()));
 
             assertThat(publisherIsInterrupted.get()).isTrue();
         });

@@ -121,7 +121,10 @@ public final class DatabaseServer implements AutoCloseable {
                 "--locale=C",
                 "--no-sync");
         // In a network namespace, a later setting may open the server to the attached hosts.
-        Files.write(data.resolve("postgresql.conf"), List.of(with(List.of("listen_addresses = '127.0.0.1'"), settings)), StandardOpenOption.APPEND);
+        Files.write(
+                data.resolve("postgresql.conf"),
+                List.of(with(List.of("listen_addresses = '127.0.0.1'"), settings)),
+                StandardOpenOption.APPEND);
         Files.write(data.resolve("pg_hba.conf"), List.of("host all all samenet trust"), StandardOpenOption.APPEND);
         return startPostgreSql(directory, FreePorts.one(), durable);
     }

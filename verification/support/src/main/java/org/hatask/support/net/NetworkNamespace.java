@@ -36,7 +36,9 @@ public final class NetworkNamespace implements AutoCloseable {
     /** @param outsider a process whose network must stay unchanged */
     private NetworkNamespace(Path directory, List<String> launcher, ProcessHandle outsider) {
         this.directory = directory;
-        this.holder = JavaProcess.program(List.of("sleep", "infinity")).launcher(launcher).start();
+        this.holder = JavaProcess.program(List.of("sleep", "infinity"))
+                .launcher(launcher)
+                .start();
         // Until unshare has run, a command would change the network of this machine.
         holder.await("it has its own network", Duration.ofSeconds(30), () -> isSeparateFrom(outsider));
         run("ip link set lo up && " + FORWARD);
@@ -44,7 +46,8 @@ public final class NetworkNamespace implements AutoCloseable {
 
     /** Returns the namespace of this JVM, which must have been started with the {@link #LAUNCHER}. Its sockets reach the attached hosts. */
     public static NetworkNamespace ofThisProcess(Path directory) {
-        return new NetworkNamespace(directory, List.of(), ProcessHandle.current().parent().orElseThrow());
+        return new NetworkNamespace(
+                directory, List.of(), ProcessHandle.current().parent().orElseThrow());
     }
 
     /** Skips the test if programs or rights are missing. */

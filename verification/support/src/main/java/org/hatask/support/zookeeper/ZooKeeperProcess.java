@@ -76,7 +76,9 @@ public final class ZooKeeperProcess implements AutoCloseable {
     public static JavaProcess.Builder jvm(Path configuration) {
         return JavaProcess.mainClass("org.apache.zookeeper.server.quorum.QuorumPeerMain")
                 .lightweight()
-                .options("-Djava.net.preferIPv4Stack=true", "-Dlogback.configurationFile=org/hatask/support/logback-quiet.xml")
+                .options(
+                        "-Djava.net.preferIPv4Stack=true",
+                        "-Dlogback.configurationFile=org/hatask/support/logback-quiet.xml")
                 .arguments(configuration.toString());
     }
 

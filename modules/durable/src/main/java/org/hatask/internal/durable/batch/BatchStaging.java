@@ -168,7 +168,8 @@ public final class BatchStaging implements Children {
             }
             total += children.size();
             if (Transaction.isOpen()) {
-                Segment segment = TransactionScope.sinceLastSavepoint(this, Segment.class, () -> newSegment(first, joins));
+                Segment segment =
+                        TransactionScope.sinceLastSavepoint(this, Segment.class, () -> newSegment(first, joins));
                 segment.indexes().set(first - segment.first(), nextIndex - segment.first());
             }
             return children;

@@ -169,7 +169,9 @@ public final class Transitions {
                 draft.endClaim(TaskState.PARKED, now);
             } else {
                 continueOrFail(task, draft, now, reason);
-                if (countsAsDeath && draft.state == TaskState.PENDING && (draft.nodeDeaths > 1 || followsUncountedLoss(task, now))) {
+                if (countsAsDeath
+                        && draft.state == TaskState.PENDING
+                        && (draft.nodeDeaths > 1 || followsUncountedLoss(task, now))) {
                     draft.endClaim(TaskState.PENDING, now.plus(WAIT_AFTER_SECOND_DEATH));
                 }
             }
@@ -180,7 +182,9 @@ public final class Transitions {
     private static boolean followsUncountedLoss(TaskRecord task, Instant now) {
         return !task.lostAdvancing().contains(task.attempt())
                 && task.attempts().stream()
-                        .filter(each -> each.number() == task.attempt() - 1 && each.excused() && each.end() == TaskAttempt.End.LOST)
+                        .filter(each -> each.number() == task.attempt() - 1
+                                && each.excused()
+                                && each.end() == TaskAttempt.End.LOST)
                         .anyMatch(each -> now.minus(WAIT_AFTER_SECOND_DEATH).isBefore(each.endedAt()));
     }
 
@@ -238,7 +242,8 @@ public final class Transitions {
                 draft.nodeDeaths = task.lostAdvancing().isEmpty() ? task.nodeDeaths() - 1 : recountDeaths(draft);
             }
             Instant lostAt = Objects.requireNonNull(task.lastAttempt()).endedAt();
-            boolean waitsAfterDeath = task.state() == TaskState.PENDING && task.dueAt().minus(WAIT_AFTER_SECOND_DEATH).equals(lostAt);
+            boolean waitsAfterDeath = task.state() == TaskState.PENDING
+                    && task.dueAt().minus(WAIT_AFTER_SECOND_DEATH).equals(lostAt);
             if (waitsAfterDeath && draft.nodeDeaths <= 1) {
                 draft.endClaim(TaskState.PENDING, Objects.requireNonNull(lostAt));
             }

@@ -373,8 +373,10 @@ class TaskRecordTest {
         Instant muchLater = LATER.plusSeconds(60);
 
         assertThat(Transitions.markLost(rerun, LATER, "died", 3).dueAt()).isEqualTo(muchLater);
-        assertThat(Transitions.markLost(rerun, muchLater, "died", 3).isDue(muchLater)).isTrue();
-        assertThat(Transitions.markLostAdvancing(rerun, LATER, "died", 3).isDue(LATER)).isTrue();
+        assertThat(Transitions.markLost(rerun, muchLater, "died", 3).isDue(muchLater))
+                .isTrue();
+        assertThat(Transitions.markLostAdvancing(rerun, LATER, "died", 3).isDue(LATER))
+                .isTrue();
     }
 
     @Test
