@@ -72,6 +72,8 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
     @Nullable
     Object invoke(Callable<@Nullable Object> invocation) {
         Thread thread = Thread.currentThread();
+        TaskContext publisher = TaskContext.find().orElse(null);
+        boolean publisherWasRunning = publisher != null && !publisher.isCancelled();
         synchronized (this) {
             if (phase != RunPhase.OPEN || !isHeld()) {
                 return null;
@@ -91,10 +93,13 @@ final class ComponentRun implements TaskContext, FenceFloors.FloorProvider {
                 completeIfIdle();
             }
             // The task or the bean that has published the event shares the flag, and may have been stopped too.
-            if (TaskContext.find().orElse(null) instanceof ComponentRun publisher) {
-                publisher.restoreInterrupt(thread, clearsFlag);
-            } else {
-                RunningAttempts.restoreInterrupt();
+            // A publisher that was stopped before the listener may have cleared the flag itself, to clean up.
+            if (clearsFlag || publisherWasRunning) {
+                if (publisher instanceof ComponentRun run) {
+                    run.restoreInterrupt(thread, clearsFlag);
+                } else {
+                    RunningAttempts.restoreInterrupt();
+                }
             }
         }
     }

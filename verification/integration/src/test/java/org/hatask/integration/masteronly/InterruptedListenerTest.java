@@ -95,6 +95,25 @@ class InterruptedListenerTest {
         });
     }
 
+    @Test
+    void aListenerDoesNotInterruptATaskThatHasHandledItsStop() {
+        node.withBean(Tasks.class).run(context -> {
+            awaitRunning(context);
+            Tasks tasks = context.getBean(Tasks.class);
+            tasks.setWork(() -> {
+                long epoch = TaskContext.current().epoch().orElseThrow();
+                context.getBean(Engine.class).executor().stopMasterTasks(Partition.CLUSTER, epoch);
+                Thread.interrupted();
+                context.publishEvent(new FeedEvent(() -> {}));
+                publisherIsInterrupted.complete(Thread.currentThread().isInterrupted());
+            });
+
+            var unused = tasks.onMaster();
+
+            assertThat(publisherIsInterrupted.get()).isFalse();
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aListenerOfAnotherBeanStaysInterruptedOnlyIfThatBeanIsStoppedToo(boolean isStopped) {
