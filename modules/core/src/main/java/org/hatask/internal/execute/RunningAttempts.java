@@ -93,7 +93,8 @@ public final class RunningAttempts {
         }
         String stack =
                 runningAttempt.stopState().stopWithStack(StopCause.TIMED_OUT, () -> mayReadStack(runningAttempt));
-        if (stack != null) {
+        boolean stoppedFirst = stack != null;
+        if (stoppedFirst) {
             log.warn(
                     "Task {} exceeded its timeout of {}; interrupting it."
                             + " If the task needs more time, raise its timeout in @HaTask or under ha.tasks{}",
@@ -141,7 +142,8 @@ public final class RunningAttempts {
     void stopAndLog(RunningAttempt runningAttempt, StopCause cause, String reason) {
         boolean isLate = runningAttempt.runningFor().compareTo(runningAttempt.remaining()) > 0;
         String stack = runningAttempt.stopState().stopWithStack(cause, () -> isLate && mayReadStack(runningAttempt));
-        if (stack != null && (isLate || runningAttempt.isDurable())) {
+        boolean stoppedFirst = stack != null;
+        if (stoppedFirst && (isLate || runningAttempt.isDurable())) {
             log.info(
                     "Interrupting task {} after {}: {}{}",
                     runningAttempt.details(),

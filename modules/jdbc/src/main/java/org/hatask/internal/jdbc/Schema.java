@@ -98,13 +98,10 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
             Duration usualTimeout = connection.networkTimeout();
             connection.setNetworkTimeout(SCRIPT_TIMEOUT);
             try {
-                // H2 has no lock that outlasts a change of a table, and two changes at once can lose the table.
-                ReentrantLock lock = connection.dialect().isEmbedded() ? EMBEDDED_LOCK : new ReentrantLock();
-                lock.lock();
-                try {
+                if (connection.dialect().isEmbedded()) {
+                    applyNextScriptAlone(connection);
+                } else {
                     connection.inTransaction(this::applyNextScript);
-                } finally {
-                    lock.unlock();
                 }
             } catch (SQLException e) {
                 if (++failures == ATTEMPTS || connection.isClosed()) {
@@ -116,6 +113,16 @@ public record Schema(String prefix, boolean initialize, boolean acceptsEmpty, in
         }
         for (String probe : probes) {
             connection.execute(probe + " WHERE 1 = 0");
+        }
+    }
+
+    /** H2 has no lock that outlasts a change of a table, and two changes at once can lose the table. */
+    private void applyNextScriptAlone(DedicatedConnection connection) throws SQLException {
+        EMBEDDED_LOCK.lock();
+        try {
+            connection.inTransaction(this::applyNextScript);
+        } finally {
+            EMBEDDED_LOCK.unlock();
         }
     }
 

@@ -178,7 +178,10 @@ public final class Transitions {
         });
     }
 
-    /** In a backlog of short tasks, the first attempt is claimed in advance. Its crash is excused, but the node is still dead. */
+    /**
+     * In a backlog of short tasks, the first attempt is claimed in advance. Its crash is excused, but the node is still dead. The record
+     * does not show why a loss was excused, so this also matches a node that froze, or that was killed during its shutdown.
+     */
     private static boolean followsUncountedLoss(TaskRecord task, Instant now) {
         return !task.lostAdvancing().contains(task.attempt())
                 && task.attempts().stream()

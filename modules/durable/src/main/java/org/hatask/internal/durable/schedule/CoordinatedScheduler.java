@@ -319,10 +319,11 @@ public final class CoordinatedScheduler implements AutoCloseable {
 
     private void noteDuration(TaskDefinition task, @Nullable CoordinatedSchedule earlier, CoordinatedSchedule current) {
         CoordinatedSchedule.OpenRun run = earlier == null ? null : earlier.run();
-        boolean goesOn = run != null
+        // A retry also sets busyUntil, and a time from a wrong clock is no duration.
+        boolean isSameRun = run != null
                 && current.run() != null
                 && current.run().startedAt().equals(run.startedAt());
-        Instant end = goesOn || current.isAheadOf(clock.instant()) ? null : current.busyUntil();
+        Instant end = isSameRun || current.isAheadOf(clock.instant()) ? null : current.busyUntil();
         if (run != null && end != null && end.isAfter(run.dueAt()) && current.failure() == null) {
             longestRuns.merge(task, Duration.between(run.dueAt(), end), Durations::max);
         }
