@@ -58,12 +58,7 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
                 "ha.tasks.stuck",
                 "Overdue attempts that keep running on this node after an interrupt",
                 source -> source.state().stuck());
-        marks.gauge(
-                "ha.tasks.failing",
-                "Tasks of which most calls in the cluster throw, time out or hang",
-                source -> source.diagnosis().accounts().stream()
-                        .filter(account -> account.owner().node() == null && account.state() == Diagnosis.State.FAILING)
-                        .count());
+        engine.whenTasksAreKnown(tasks -> tasks.all().forEach(task -> bindFailing(marks, task.name())));
         health.gauge(
                 "ha.breaker.panic",
                 "1 while so many nodes are sick that none is excluded",
@@ -74,5 +69,16 @@ record ExecutorMeters(Engine engine) implements MeterBinder {
                 "ha.retry.budget.denied",
                 "Retries that were denied because the retry budget was exhausted",
                 RetryBudget::denied);
+    }
+
+    private static void bindFailing(Meters<MarkPublisher> marks, String task) {
+        Diagnosis.Owner owner = Diagnosis.Owner.ofTask(task);
+        marks.withTag("task", task)
+                .gauge(
+                        "ha.tasks.failing",
+                        "1 while most calls of the task in the cluster throw, time out or hang",
+                        source -> Meters.oneIf(source.diagnosis().accounts().stream()
+                                .filter(account -> account.state() == Diagnosis.State.FAILING)
+                                .anyMatch(account -> account.owner().equals(owner))));
     }
 }
