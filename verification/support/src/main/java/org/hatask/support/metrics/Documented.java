@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -51,6 +52,18 @@ public final class Documented {
         List<String> expressions = new ArrayList<>(dashboard.findValuesAsText("expr"));
         expressions.addAll(dashboard.path("templating").findValuesAsText("definition"));
         return expressions;
+    }
+
+    /** Returns the expressions of the panels below the dashboard's first heading, by the title of the panel. */
+    public static Map<String, String> firstDashboardRow() throws IOException {
+        Map<String, String> row = new LinkedHashMap<>();
+        for (JsonNode panel :
+                new ObjectMapper().readTree(Files.readString(DASHBOARD)).path("panels")) {
+            if (panel.at("/gridPos/y").asInt() == 1) {
+                row.put(panel.path("title").asText(), panel.at("/targets/0/expr").asText());
+            }
+        }
+        return row;
     }
 
     public static List<Selector> selectors(String expression) {
