@@ -197,23 +197,30 @@ public final class MarkPublisher {
         }
         findings = findingsByIncarnation.values().stream().flatMap(List::stream).toList();
         List<VisibleMark> after = own(findings);
-        after.stream()
-                .filter(finding -> !before.contains(finding))
-                .forEach(finding -> log.warn(
-                        "Node {} is {}: {}. It gets this work only if no healthy node can take it."
-                                + " Fix the cause, and the node returns by itself",
-                        finding.node(),
-                        finding.kind(),
-                        finding.reason()));
+        after.stream().filter(finding -> !before.contains(finding)).forEach(MarkPublisher::logNewMark);
         before.stream()
                 .filter(finding -> !after.contains(finding))
                 .forEach(finding -> log.info(
                         "Node {} is no longer {}. The cause was: {}",
                         finding.node(),
-                        finding.kind(),
+                        finding.kind() == VisibleMark.Kind.FAILING ? "avoided" : finding.kind(),
                         finding.reason()));
         if (!after.equals(before)) {
             listeners.forEach(listener -> listener.accept(after));
+        }
+    }
+
+    /** A failing task also marks healthy nodes. The diagnosis logs a warning once it has found the cause. */
+    private static void logNewMark(VisibleMark mark) {
+        if (mark.kind() == VisibleMark.Kind.FAILING) {
+            log.info("Node {} is avoided where possible: {}", mark.node(), mark.reason());
+        } else {
+            log.warn(
+                    "Node {} is {}: {}. It gets this work only if no healthy node can take it."
+                            + " Fix the cause, and the node returns by itself",
+                    mark.node(),
+                    mark.kind(),
+                    mark.reason());
         }
     }
 

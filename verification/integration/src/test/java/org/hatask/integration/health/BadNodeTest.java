@@ -41,6 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
@@ -48,6 +49,8 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Profile;
@@ -254,7 +257,8 @@ class BadNodeTest {
     }
 
     @Test
-    void aNodeThatThrowsFailsNoWorkWithRetryAndLittleWithout() throws Exception {
+    @ExtendWith(OutputCaptureExtension.class)
+    void aNodeThatThrowsFailsNoWorkWithRetryAndLittleWithout(CapturedOutput log) throws Exception {
         Desk desk = startTwoNodes(WITH_STORE);
         Jobs jobs = cluster.node("n2").bean(Jobs.class);
         BROKEN.add("n2");
@@ -269,6 +273,11 @@ class BadNodeTest {
         await().atMost(TestNodes.TIMEOUT)
                 .untilAsserted(() -> assertThat(healthEvents("n1"))
                         .anySatisfy(event -> assertThat(event).contains("n2 is UNHEALTHY", "IllegalStateException")));
+        await().atMost(TestNodes.TIMEOUT)
+                .untilAsserted(() -> assertThat(log.getAll().lines())
+                        .filteredOn(line -> line.contains("Node n2 is avoided"))
+                        .isNotEmpty()
+                        .allSatisfy(line -> assertThat(line).contains("INFO")));
 
         BROKEN.clear();
         await().atMost(TestNodes.TIMEOUT).until(() -> results(4, desk::retried).contains("n2"));

@@ -170,16 +170,21 @@ public final class RecentEvents implements ClusterListener {
 
     @EventListener
     synchronized void on(NodeHealthChangedEvent event) {
-        boolean healthy = event.after() == NodeHealthChangedEvent.Status.UP;
+        String node = event.node().id();
         if (event.after() == NodeHealthChangedEvent.Status.UNREACHABLE) {
             unreachableSince.putIfAbsent(event.node().incarnation(), clock.instant());
-        } else {
-            unreachableSince.remove(event.node().incarnation());
+            add(HaReport.EventKind.HEALTH, node, "is UNREACHABLE: " + event.reason());
+            return;
         }
-        add(
-                HaReport.EventKind.HEALTH,
-                event.node().id(),
-                "is " + event.after() + ", was " + event.before() + (healthy ? "" : ": " + event.reason()));
+        unreachableSince.remove(event.node().incarnation());
+        if (event.after() == NodeHealthChangedEvent.Status.UNHEALTHY) {
+            // A failing task also causes this status on healthy nodes, so only a concern may blame the node.
+            add(HaReport.EventKind.ROUTING, node, "is avoided where possible: " + event.reason());
+        } else if (event.before() == NodeHealthChangedEvent.Status.UNHEALTHY) {
+            add(HaReport.EventKind.ROUTING, node, "is no longer avoided");
+        } else {
+            add(HaReport.EventKind.HEALTH, node, "is reachable again");
+        }
     }
 
     @EventListener
@@ -192,15 +197,20 @@ public final class RecentEvents implements ClusterListener {
 
     /**
      * Adds an event. Identical consecutive events, such as a thousand reassigned tasks of one node, are merged into
-     * one.
+     * one. So are all identical changes of routing, because a task that mostly fails causes them every few seconds.
      */
     private synchronized void add(HaReport.EventKind kind, @Nullable String node, String text) {
         String line = OneLine.of(text, MAX_TEXT_LENGTH);
-        HaReport.EventInfo last = events.peekLast();
+        HaReport.EventInfo last = kind == HaReport.EventKind.ROUTING
+                ? events.stream()
+                        .filter(event -> event.isSame(kind, node, line))
+                        .findAny()
+                        .orElse(null)
+                : events.peekLast();
         int count = 1;
         if (last != null && last.isSame(kind, node, line)) {
             count += last.count();
-            events.removeLast();
+            events.removeLastOccurrence(last);
         }
         events.addLast(new HaReport.EventInfo(clock.instant(), kind, node, line, count));
         if (events.size() > MAX_EVENTS) {

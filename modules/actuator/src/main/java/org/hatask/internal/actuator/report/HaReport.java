@@ -477,8 +477,10 @@ public record HaReport(
         STATE,
         MASTER,
         NO_MASTER,
-        /** The health or a mark of a node changed. */
+        /** A node became unreachable, or reachable again. */
         HEALTH,
+        /** Work started or stopped avoiding a node, because of its marks or its circuit breaker. */
+        ROUTING,
         /** A durable task was reassigned from a lost node. */
         TASK_MOVED
     }

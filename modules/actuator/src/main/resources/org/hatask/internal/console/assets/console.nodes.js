@@ -23,6 +23,15 @@ import { mastership, timeline } from './console.timeline.js';
 
 const CHANGES_SHOWN = 5;
 const DEPARTURE_TEXT = { IN_ORDER: ', gracefully', VANISHED: ', unexpectedly' };
+const HEALTH_TONES = {
+  UP: 'ok',
+  OVERLOADED: 'info',
+  AVOIDED: 'info',
+  UNREACHABLE: 'bad',
+  SICK: 'bad',
+  UNFIT: 'bad',
+  FAILING: 'bad',
+};
 const SPANS = [
   [undefined, 'last changes'],
   ['600', '10 minutes'],
@@ -136,7 +145,7 @@ function memberRow(node, report, ...cells) {
       !node.acceptsTasks && h('small', null, 'only calls'),
       ownedGroups(node.leads),
     ),
-    cell('State', condition(node)),
+    cell('State', condition(node, report)),
     cells,
   );
 }
@@ -182,10 +191,11 @@ function departedRow(node, now, columns, ...cells) {
   );
 }
 
-function condition(node) {
-  const { status } = node.health;
-  const kind =
-    { UP: 'ok', OVERLOADED: 'info', UNREACHABLE: 'bad', SICK: 'bad', UNFIT: 'bad', FAILING: 'bad' }[status] ?? 'warn';
+function condition(node, report) {
+  // A failing task also marks healthy nodes, so the mark is shown as a fault only if the status blames the node.
+  const isBlamed = report.status.concerns.some(concern => concern.runbook === 'node-sick' && concern.node === node.id);
+  const status = node.health.status === 'FAILING' && !isBlamed ? 'AVOIDED' : node.health.status;
+  const kind = HEALTH_TONES[status] ?? 'warn';
   return [
     node.state !== 'UP' && badge('warn', node.state),
     (node.state === 'UP' || status !== 'UP') && badge(kind, status),
@@ -196,7 +206,8 @@ function condition(node) {
 function reason({ drained, health }, now) {
   return [
     drained && `drained by ${drained.by} at ${moment(drained.at, now)}${drained.why ? `: ${drained.why}` : ''}`,
-    health.reason && `${health.reason}, for ${since(health.since, now)}`,
+    health.reason &&
+      `${health.status === 'FAILING' ? 'marked FAILING: ' : ''}${health.reason}, for ${since(health.since, now)}`,
   ]
     .filter(Boolean)
     .join('; ');

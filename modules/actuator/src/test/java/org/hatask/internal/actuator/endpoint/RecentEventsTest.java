@@ -267,6 +267,42 @@ class RecentEventsTest {
     }
 
     @Test
+    void aMarkIsAChangeOfRoutingAndALostConnectionIsAChangeOfHealth() {
+        health(n2, Status.UP, Status.UNHEALTHY, "task mail keeps failing");
+        health(n2, Status.UNHEALTHY, Status.UP, "the node has no known fault");
+        health(n2, Status.UP, Status.UNREACHABLE, "connection refused");
+        health(n2, Status.UNREACHABLE, Status.UNHEALTHY, "its calls are slow");
+        health(n2, Status.UNHEALTHY, Status.UNREACHABLE, "no heartbeat");
+        health(n2, Status.UNREACHABLE, Status.UP, "the node has no known fault");
+
+        assertThat(recorded())
+                .endsWith(
+                        "ROUTING n2 is avoided where possible: task mail keeps failing",
+                        "ROUTING n2 is no longer avoided",
+                        "HEALTH n2 is UNREACHABLE: connection refused",
+                        "ROUTING n2 is avoided where possible: its calls are slow",
+                        "HEALTH n2 is UNREACHABLE: no heartbeat",
+                        "HEALTH n2 is reachable again");
+    }
+
+    @Test
+    void marksThatComeAndGoDoNotDisplaceOtherEvents() {
+        for (int i = 0; i < RecentEvents.MAX_EVENTS; i++) {
+            health(n2, Status.UP, Status.UNHEALTHY, "task mail keeps failing");
+            health(n2, Status.UNHEALTHY, Status.UP, "the node has no known fault");
+        }
+        health(n2, Status.UP, Status.UNHEALTHY, "task mail keeps failing");
+
+        assertThat(events.events())
+                .map(event -> event.count() + " " + event.text())
+                .containsExactly(
+                        "1 joined (http://n1)",
+                        "1 joined (http://n2)",
+                        "100 is no longer avoided",
+                        "101 is avoided where possible: task mail keeps failing");
+    }
+
+    @Test
     void theSameThingOverAndOverIsOneEventAndTheOldestAreForgotten() {
         for (int i = 0; i < 1000; i++) {
             events.on(TaskReassignedEvent.of("desk.confirm", "t" + i, "n2", TaskState.PENDING));
