@@ -126,7 +126,12 @@ class ConsoleTaskListTest extends ConsoleFixture {
             browser.awaitText("#errors tbody tr:nth-child(1)", "order # is locked", "IllegalStateException", "8");
             browser.awaitText("#errors tbody tr:nth-child(2)", "the mailbox for order # is full", "IOException", "4");
             browser.awaitText(
-                    "#activity", "Succeeded 28", "Failed 12", "12 retries after an error", "Backlog", "Mean duration");
+                    "#activity",
+                    "Succeeded 28",
+                    "Failed attempts 24",
+                    "12 without a retry",
+                    "Backlog",
+                    "Mean duration");
             assertThat(browser.text("#calls")).isEmpty();
             assertThat(browser.text("#declaration")).contains("at least once", "1 of 1");
             assertThat(browser.evaluate("document.activeElement.id").asText()).isEqualTo("title");

@@ -31,6 +31,7 @@ export function charts(activity, now, name) {
   const firstBusy = hour[0].findIndex((_, minute) => hour.some(values => values[minute] > 0));
   const first = Math.min(Math.max(0, firstBusy), MINUTES - FEWEST_MINUTES);
   const [succeeded, failed, retried, backlog] = hour.map(values => values.slice(first));
+  const failedAttempts = failed.map((count, minute) => count + retried[minute]);
   const start = `${MINUTES - first} min ago${activity.cutOff ? ', incomplete' : ''}`;
   const peak = values => `peak ${number(Math.max(...values))}/min`;
   const chart = (title, total, detail, values, tone, format = number) =>
@@ -52,7 +53,13 @@ export function charts(activity, now, name) {
     'div',
     { class: 'charts', 'data-key': 'charts' },
     chart('Succeeded', number(sum(succeeded)), peak(succeeded), succeeded, 'ok'),
-    chart('Failed', number(sum(failed)), `${plural(sum(retried), 'retry', 'retries')} after an error`, failed, 'bad'),
+    chart(
+      'Failed attempts',
+      number(sum(failedAttempts)),
+      `${number(sum(failed))} without a retry`,
+      failedAttempts,
+      'bad',
+    ),
     // The current minute may have no sample yet, so the caption shows only the peak.
     chart('Backlog', '', `peak ${due(Math.max(...backlog))} due`, backlog, 'quiet'),
     means && chart('Mean duration', '', `peak ${duration(Math.max(...means))}`, means, 'quiet', duration),
@@ -60,10 +67,16 @@ export function charts(activity, now, name) {
 }
 
 /** Renders the throughput of one name for a table cell. */
-export function smallChart({ succeeded, failed }) {
+export function smallChart({ succeeded, failed, retried }) {
+  const failures = sum(failed) + sum(retried);
   return [
     bars(succeeded, 'ok', 18),
-    h('small', null, `${number(sum(succeeded))} succeeded, ${number(sum(failed))} failed`),
+    h(
+      'small',
+      null,
+      `${number(sum(succeeded))} succeeded, `,
+      h('span', { class: failures > 0 && 'failed' }, plural(failures, 'failed attempt', 'failed attempts')),
+    ),
   ];
 }
 

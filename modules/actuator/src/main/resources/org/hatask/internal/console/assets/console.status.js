@@ -23,10 +23,7 @@ export function showStatus({ report, receivedAt, problem }) {
     line(report.status.level, summary(report, now));
   }
   if (report) {
-    show(
-      $('concerns'),
-      report.status.concerns.map(concern => item(concern, now)),
-    );
+    show($('concerns'), items(report.status.concerns, now));
     $('concerns').dataset.level = report.status.level;
     $('concerns').hidden = report.status.concerns.length === 0;
     show($('age'), `${report.node.id} · ${isOld ? 'no response' : 'refreshed every second'}`);
@@ -42,25 +39,83 @@ function line(level, text) {
 
 function summary({ status, master, members }, now) {
   const lasting = start => `since ${moment(start, now)} (${since(start, now)})`;
-  return status.level === 'OUTAGE' || !master
-    ? status.summary + (status.since ? ` · ${lasting(status.since)}` : '')
-    : `${master.id} is master in epoch ${master.epoch} ${lasting(master.since)} · ${plural(members.length, 'node', 'nodes')}`;
+  const overall = status.summary + (status.since ? ` · ${lasting(status.since)}` : '');
+  if (status.level === 'OUTAGE' || !master) {
+    return overall;
+  }
+  const mastership = `${master.id} is master in epoch ${master.epoch}`;
+  return status.level === 'OK'
+    ? `${mastership} ${lasting(master.since)} · ${plural(members.length, 'node', 'nodes')}`
+    : `${overall} · ${mastership}`;
 }
 
-function item(concern, now) {
+/** Renders the concerns. Those with the same remedy become one list, and so do those about failures of tasks. */
+function items(concerns, now) {
+  const kind = concern =>
+    isFailure(concern) ? 'failures' : `${concern.severity} ${concern.runbook} ${concern.remedy}`;
+  return groupBy(concerns, kind).map(([key, group]) =>
+    group.length > 1 && group[0].remedy
+      ? list(key, group, now)
+      : group.map(concern => item([concern], now, advice([concern]))),
+  );
+}
+
+function isFailure({ runbook, severity }) {
+  return severity === 'WARNING' && (runbook === 'task-failing' || runbook === 'tasks-failed');
+}
+
+function keyOf({ runbook, node, subject }) {
+  return JSON.stringify([runbook, node, subject]);
+}
+
+function list(key, concerns, now) {
+  const [first] = concerns;
+  const rows = isFailure(first)
+    ? groupBy(concerns, concern => concern.subject.task).map(([, ofTask]) => ofTask)
+    : concerns.map(concern => [concern]);
   return h(
     'li',
-    {
-      class: concern.severity.toLowerCase(),
-      'data-key': JSON.stringify([concern.runbook, concern.node, concern.subject]),
-    },
+    { class: 'group', 'data-key': key },
+    isFailure(first) && rows.length > 1 && h('b', null, `${rows.length} tasks have failures`),
+    h(
+      'ul',
+      null,
+      rows.map(row => item(row, now)),
+    ),
+    h('p', { class: 'remedy' }, advice(concerns)),
+  );
+}
+
+/** Returns one remedy for each runbook. */
+function advice(concerns) {
+  return groupBy(
+    concerns.filter(concern => concern.remedy),
+    concern => concern.runbook,
+  )
+    .map(([, [first]]) => `${first.remedy}.`)
+    .join(' ');
+}
+
+/** Renders one concern, and below it the further concerns about its task. */
+function item([concern, ...further], now, remedy) {
+  return h(
+    'li',
+    { class: concern.severity.toLowerCase(), 'data-key': keyOf(concern) },
     concern.node && [h('b', null, concern.node), ' '],
     concern.text,
     concern.since && h('span', { class: 'since' }, ` (for ${since(concern.since, now)})`),
-    concern.remedy && h('span', { class: 'remedy' }, `. ${concern.remedy}.`),
+    remedy ? h('span', { class: 'remedy' }, `. ${remedy}`) : null,
     ' ',
     subjectLink(concern),
+    further.map(other => h('small', null, other.text, ' ', subjectLink(other))),
   );
+}
+
+/** Returns pairs of a key and its values, in the order of the first values. */
+function groupBy(values, keyOfValue) {
+  const groups = new Map();
+  values.forEach(value => groups.set(keyOfValue(value), [...(groups.get(keyOfValue(value)) ?? []), value]));
+  return [...groups];
 }
 
 /** Renders the link to the view that shows the subject of a concern. */
