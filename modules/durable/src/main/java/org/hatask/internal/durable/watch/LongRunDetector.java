@@ -5,12 +5,14 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.hatask.TaskState;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
@@ -19,6 +21,7 @@ import org.hatask.internal.durable.model.TaskAttempt;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
+import org.hatask.internal.text.Durations;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
 
@@ -27,6 +30,10 @@ import org.springframework.util.function.SingletonSupplier;
  * unnoticed. Every node checks the runs of the whole cluster. Each check reads the next page of running tasks, and the long runs that were
  * found before. A run that keeps storing progress or steps is not long, unless its task has {@code slowAfter}. Nor is a
  * run whose process has no valid lease: the task only waits for its recovery.
+ *
+ * <p>Among thousands of durable tasks, some take far longer than the others by chance. So a durable task with a
+ * history has a higher threshold than a scheduled run. It is much lower if the name is <em>blocked</em>: no task of
+ * the name has succeeded for the time of a long run, and the long runs {@linkplain #holdUpWork hold up work}.
  *
  * <p>One thread calls {@link #check}; any thread may read the result.
  */
@@ -43,6 +50,17 @@ public final class LongRunDetector {
 
     private static final Duration MIN_THRESHOLD = Duration.ofSeconds(30);
     private static final int RECENT_RUNS = 20;
+
+    /** The factor and the minimum for a durable task whose name is not blocked. */
+    private static final int OUTLIER_FACTOR = 20;
+
+    private static final Duration MIN_OUTLIER = Duration.ofMinutes(30);
+
+    /** The minimum for a durable task whose name is blocked. */
+    private static final Duration MIN_BLOCKED = Duration.ofMinutes(3);
+
+    /** So many long runs of one name are no chance. */
+    private static final int HANGING_RUNS = 3;
 
     private final TaskStore store;
     private final TaskRegistry registry;
@@ -76,6 +94,7 @@ public final class LongRunDetector {
         Instant now = store.now();
         List<LongRun> runs = new ArrayList<>();
         List<String> withoutSlowAfter = new ArrayList<>();
+        Set<String> unscheduled = new HashSet<>();
         Map<String, List<TaskRecord>> historyByName = new HashMap<>();
         Supplier<Set<String>> liveProcesses =
                 SingletonSupplier.of(() -> store.workers().liveNodes().keySet());
@@ -90,13 +109,51 @@ public final class LongRunDetector {
                             run.task(), run.id(), String.valueOf(run.lastNode()), run.startedAt(), expected));
                     if (task.stored().slowAfter().equals(TaskDefinition.NO_LIMIT)) {
                         withoutSlowAfter.add(run.id());
+                        if (run.schedule() == null) {
+                            unscheduled.add(run.id());
+                        }
                     }
                 }
             });
         }
         Set<String> advancing = store.journal().changedAfter(withoutSlowAfter, now.minus(Standstill.PATIENCE));
         runs.removeIf(run -> advancing.contains(run.id()));
-        longRuns = oldestOfEachTask(runs);
+        List<LongRun> found = new ArrayList<>(runs);
+        found.removeIf(run -> unscheduled.contains(run.id()));
+        runs.stream()
+                .filter(run -> unscheduled.contains(run.id()))
+                .distinct()
+                .collect(Collectors.groupingBy(LongRun::task))
+                .forEach((name, ofName) ->
+                        found.addAll(withoutOutliers(ofName, historyByName.getOrDefault(name, List.of()), now)));
+        longRuns = oldestOfEachTask(found);
+    }
+
+    /** Applies the higher thresholds of durable tasks to the runs of one name that exceed the {@link #threshold}. */
+    private List<LongRun> withoutOutliers(List<LongRun> runs, List<TaskRecord> history, Instant now) {
+        List<Duration> durations = durations(history);
+        if (durations.isEmpty()) {
+            return runs;
+        }
+        Duration ifBlocked = Durations.max(MIN_BLOCKED, runs.get(0).expected());
+        Instant lately = now.minus(ifBlocked);
+        boolean hasSucceeded =
+                history.stream().map(TaskRecord::endedAt).anyMatch(end -> end != null && end.isAfter(lately));
+        Duration expected = !hasSucceeded && holdUpWork(runs, now)
+                ? ifBlocked
+                : Durations.max(MIN_OUTLIER, Collections.max(durations).multipliedBy(OUTLIER_FACTOR));
+        return runs.stream()
+                .filter(run -> run.startedAt().plus(expected).isBefore(now))
+                .map(run -> new LongRun(run.task(), run.id(), run.node(), run.startedAt(), expected))
+                .toList();
+    }
+
+    /** Returns whether these long runs of one name are several, or a due task of that name has been waiting. */
+    private boolean holdUpWork(List<LongRun> runs, Instant now) {
+        return runs.size() >= HANGING_RUNS
+                || store.firstDue(runs.get(0).task())
+                        .filter(due -> due.waitingSince().isBefore(now.minus(Standstill.PATIENCE)))
+                        .isPresent();
     }
 
     private static boolean isRunBy(Set<String> incarnations, TaskRecord run) {
@@ -134,6 +191,15 @@ public final class LongRunDetector {
             return task.stored().slowAfter();
         }
         List<Duration> durations = new ArrayList<>(earlier);
+        durations.addAll(durations(history));
+        if (durations.isEmpty()) {
+            return task.direct().timeout(); // The task's own timeout, or else ha.dispatch.timeout.
+        }
+        return Durations.max(MIN_THRESHOLD, Collections.max(durations).multipliedBy(SLOW_FACTOR));
+    }
+
+    private static List<Duration> durations(List<TaskRecord> history) {
+        List<Duration> durations = new ArrayList<>();
         for (TaskRecord record : history) {
             boolean followsUnfinishedAttempt = false;
             for (TaskAttempt attempt : record.attempts()) {
@@ -146,9 +212,6 @@ public final class LongRunDetector {
                 followsUnfinishedAttempt = attempt.end() != TaskAttempt.End.SUCCEEDED;
             }
         }
-        if (durations.isEmpty()) {
-            return task.direct().timeout(); // The task's own timeout, or else ha.dispatch.timeout.
-        }
-        return Collections.max(List.of(MIN_THRESHOLD, Collections.max(durations).multipliedBy(SLOW_FACTOR)));
+        return durations;
     }
 }

@@ -15,6 +15,7 @@ import org.hatask.internal.durable.H2Stores;
 import org.hatask.internal.durable.TestWrites;
 import org.hatask.internal.durable.model.JournalStore;
 import org.hatask.internal.durable.model.Lease;
+import org.hatask.internal.durable.model.ScheduledRun;
 import org.hatask.internal.durable.model.TaskQuery;
 import org.hatask.internal.durable.model.TaskRecord;
 import org.hatask.internal.durable.model.TaskStore;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 @Extended
@@ -55,9 +57,23 @@ class LongRunDetectorTest {
         store.workers().register("w.1", "n2", "w", Duration.ofDays(1));
     }
 
+    private TaskRecord newTask(String task, String id) {
+        return TaskRecord.submitted(id, task, "[]", now, "n1", null, Duration.ZERO, null, 1);
+    }
+
     private void submitAndStart(String task, String id) {
-        store.submit(List.of(TaskRecord.submitted(id, task, "[]", now, "n1", null, Duration.ZERO, null, 1)));
+        store.submit(List.of(newTask(task, id)));
         start(id);
+    }
+
+    private void startScheduledRun(String id) {
+        store.submit(List.of(newTask("bean.export", id).withSchedule(new ScheduledRun("", now))));
+        start(id);
+    }
+
+    private void exportInOneSecond(String id) {
+        submitAndStart("bean.export", id);
+        succeedAfter(1, id);
     }
 
     private void start(String id) {
@@ -120,16 +136,46 @@ class LongRunDetectorTest {
         assertThat(foundAfter(0)).isEmpty();
     }
 
-    @Test
-    void aRunIsComparedWithTheLongestRecentRun() {
+    @ParameterizedTest
+    @CsvSource({"true, 3600, 10800", "true, 1, 30", "false, 3600, 72000", "false, 1, 1800"})
+    void aRunIsComparedWithTheLongestRecentRun(boolean isScheduled, int longest, int threshold) {
         submitAndStart("bean.export", "a");
-        succeedAfter(3600, "a");
-        submitAndStart("bean.export", "b");
-        succeedAfter(1, "b");
-        submitAndStart("bean.export", "c");
+        succeedAfter(longest, "a");
+        exportInOneSecond("b");
+        if (isScheduled) {
+            startScheduledRun("c");
+        } else {
+            submitAndStart("bean.export", "c");
+        }
 
-        assertThat(foundAfter(3 * 3600)).isEmpty();
+        assertThat(foundAfter(threshold)).isEmpty();
         assertThat(foundAfter(1)).containsExactly("c on n2");
+    }
+
+    @Test
+    void aDurableTaskIsReportedAfterThreeMinutesIfDueTasksWaitAndNoneSucceeds() {
+        exportInOneSecond("a");
+        submitAndStart("bean.export", "hanging");
+        store.submit(List.of(newTask("bean.export", "waiting")));
+
+        assertThat(foundAfter(180)).isEmpty();
+        assertThat(foundAfter(1)).containsExactly("hanging on n2");
+        exportInOneSecond("b");
+        assertThat(foundAfter(0)).isEmpty();
+    }
+
+    @Test
+    void threeLongRunsWithoutASuccessAreReportedAlthoughNoTaskWaits() {
+        exportInOneSecond("a");
+        submitAndStart("bean.export", "first");
+        now = now.plusSeconds(1);
+        submitAndStart("bean.export", "second");
+        assertThat(foundAfter(300)).isEmpty();
+
+        submitAndStart("bean.export", "third");
+        assertThat(foundAfter(31)).containsExactly("first on n2");
+        change("third", task -> Transitions.markCancelled(task, now));
+        assertThat(foundAfter(0)).isEmpty();
     }
 
     @Test
@@ -141,11 +187,12 @@ class LongRunDetectorTest {
         submitAndStart("bean.export", "b");
 
         assertThat(foundAfter(300)).isEmpty();
+        assertThat(foundAfter(301)).as("a task without a history").containsExactly("b on n2");
     }
 
     @Test
     void aRunIsComparedWithEarlierRunsWhoseTasksAreDeleted() {
-        submitAndStart("bean.export", "monthly");
+        startScheduledRun("monthly");
 
         assertThat(foundAfter(60)).isEmpty();
         assertThat(foundAfter(1)).containsExactly("monthly on n2");
@@ -156,7 +203,7 @@ class LongRunDetectorTest {
     void aRunIsNotReportedWhileItsProgressChangesUnlessSlowAfterIsSet(JournalStore.Kind kind) {
         submitAndStart("bean.export", "small");
         succeedAfter(1, "small");
-        submitAndStart("bean.export", "large");
+        startScheduledRun("large");
         submitAndStart("bean.mail", "strict");
 
         for (int part = 0; part < 8; part++) {
