@@ -85,8 +85,11 @@ final class NodeBreaker {
     /** When the latest call that was slow by a comparison leaves the window. */
     private long slowUntilNanos;
 
-    /** When the latest call that shows a fault of the node itself leaves the window. */
-    private long ownFaultUntilNanos;
+    /** When the latest lost call leaves the window. */
+    private long lostUntilNanos;
+
+    /** Whether slow calls have opened the circuit breaker before. */
+    private boolean hasBeenSlow;
 
     /** See {@link #hasOwnFault}. */
     private volatile boolean ownFault;
@@ -102,7 +105,7 @@ final class NodeBreaker {
         this.nanoTime = nanoTime;
         this.lastReachedNanos = nanoTime.getAsLong();
         this.slowUntilNanos = lastReachedNanos;
-        this.ownFaultUntilNanos = lastReachedNanos;
+        this.lostUntilNanos = lastReachedNanos;
     }
 
     Node node() {
@@ -160,11 +163,10 @@ final class NodeBreaker {
 
     synchronized void onSlowCall() {
         slowUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
-        ownFaultUntilNanos = slowUntilNanos;
     }
 
     synchronized void onLostCall() {
-        ownFaultUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
+        lostUntilNanos = nanoTime.getAsLong() + settings.window().toNanos();
     }
 
     synchronized boolean hasRecentSlowCall(long now) {
@@ -256,12 +258,16 @@ final class NodeBreaker {
         generation++;
         probesLeft = breakerState == State.HALF_OPEN ? config.getPermittedNumberOfCallsInHalfOpenState() : 0;
         idleSinceNanos = nanoTime.getAsLong();
+        boolean isOpenedByCalls = breakerState == State.OPEN && sickReason == null;
+        boolean isSlow = isOpenedByCalls && hasRecentSlowCall(idleSinceNanos);
+        boolean losesCalls = isOpenedByCalls && idleSinceNanos - lostUntilNanos < 0;
         ownFault = switch (breakerState) {
             case FORCED_OPEN -> true;
-            case OPEN -> ownFault || (sickReason == null && idleSinceNanos - ownFaultUntilNanos < 0);
+            case OPEN -> ownFault || losesCalls || (isSlow && hasBeenSlow);
             case HALF_OPEN -> ownFault;
             case CLOSED, DISABLED, METRICS_ONLY -> false;
         };
+        hasBeenSlow |= isSlow;
         sickSinceNanos = before == State.CLOSED ? idleSinceNanos : sickSinceNanos;
         setStatus(statusAfter(before, sickReason), unreachable);
         return true;
@@ -316,7 +322,8 @@ final class NodeBreaker {
 
     /**
      * Returns whether the node is sick because its calls were slow by a comparison or were lost, or because of an operator. Timeouts alone
-     * do not show that the node is the cause.
+     * do not show that the node is the cause. Nor does the first opening for slow calls, because a new node
+     * must still open its connections and fill its caches.
      */
     boolean hasOwnFault() {
         return ownFault;

@@ -24,6 +24,7 @@ import org.hatask.internal.health.NodeHealthGate.AttemptPermit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests this requirement with a set {@code slowAfter} and exact timing: "An online system answers within 500 ms on average; a server is
@@ -58,6 +59,19 @@ class OnlineFailureDetectionTest {
         assertThat(fixture.reason("n2"))
                 .isEqualTo("48 of 60 calls within 1m were bad (48 too slow, 0 without a response)");
         assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSlowNodeIsBlamedOnlyWhenItsBreakerOpensAgain(boolean getsProbes) {
+        fixture.calls(10, "n2", Duration.ofSeconds(2), SUCCEEDED);
+        assertThat(fixture.admittedIds()).containsExactly("n1", "n3");
+        assertThat(fixture.health.faultyNodes()).isEmpty();
+
+        fixture.advanceSeconds(31).advanceSeconds(getsProbes ? 0 : 600);
+        fixture.calls(getsProbes ? 5 : 10, "n2", Duration.ofSeconds(2), SUCCEEDED);
+
+        assertThat(fixture.health.faultyNodes()).containsExactly("n2");
     }
 
     @Test

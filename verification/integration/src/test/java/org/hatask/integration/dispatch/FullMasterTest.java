@@ -66,8 +66,8 @@ class FullMasterTest {
 
             runMillis = 60_000;
             await().untilAsserted(() -> assertThat(
-                            Operator.read(caller.context(), "status").findValuesAsText("text"))
-                    .anyMatch(text -> text.startsWith("is SICK")));
+                            Operator.read(caller.context(), "members").findValuesAsText("status"))
+                    .contains("SICK"));
         } finally {
             finish.countDown();
         }

@@ -436,7 +436,7 @@ public record HaReport(
      * The cluster-wide results of failure detection.
      *
      * @param panic whether so many nodes are sick that none is excluded from calls
-     * @param faultyNodes the ids of the sick nodes that are themselves the cause, which timeouts alone do not show
+     * @param faultyNodes the ids of the sick nodes that are themselves the cause, which neither timeouts alone nor their first slow calls show
      * @param findings the nodes that are starting or unfit, or that keep failing a task
      */
     public record FailureDetectionInfo(boolean panic, List<String> faultyNodes, List<VisibleMark> findings) {}

@@ -130,6 +130,13 @@ class AlertsIT extends ProcessTest {
         page.awaitText("#calls [data-key='trouble.fails'] [data-label=Failed]", "(100 %)");
 
         until(() -> call(n1, "hangs", 12), "HaQueueFull", "HaOutcomeUnknown", "HaNodeSick", "HaPanic");
+        // The status reports slow nodes only when their probes are slow too.
+        await().atMost(Duration.ofMinutes(3))
+                .pollInterval(Duration.ofMillis(500))
+                .until(() -> {
+                    call(n1, "hangs", 12);
+                    return client.ha(n1.uri()).toString().contains("Too many nodes are sick");
+                });
         page.awaitText("#concerns", "Too many nodes are sick");
     }
 
