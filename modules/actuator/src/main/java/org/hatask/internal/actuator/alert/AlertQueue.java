@@ -10,10 +10,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.hatask.internal.actuator.report.HaReport.Severity;
+import org.hatask.internal.actuator.report.HaReport.Subject;
 import org.hatask.internal.actuator.status.Finding;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.actuator.status.Status;
+import org.hatask.internal.cluster.Diagnosis.Owner;
 import org.hatask.internal.cluster.Node;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which alerts this node sends, by comparing the status with the alerts that the chat has accepted. An alert that was not accepted
  * is thus due again. The node whose alert was accepted <em>owns</em> that alert: it lists the alert in its member record, so that no other
  * node repeats the alert, and later sends the end. When the owner stops, another node takes its alerts over.
+ *
+ * <p>One cause should send few messages. So further warnings about tasks are {@linkplain #canWait collected}. And an
+ * <em>outage</em> of the coordination store or the task store {@linkplain #mayBeDueToOutage holds them back}.
  *
  * <p>The thread of {@link AlertSender} owns the state. Times are values of {@link System#nanoTime}.
  */
@@ -36,6 +42,22 @@ final class AlertQueue {
 
     /** How long a concern of a task waits for the diagnosis, while the task has points. */
     private static final long DIAGNOSIS_WAIT = Duration.ofMinutes(3).toNanos();
+
+    /** How long further warnings about tasks, and their ends, wait for a common message. */
+    private static final long COLLECTION = Duration.ofMinutes(5).toNanos();
+
+    private static final Set<Runbook> OUTAGES = Set.of(Runbook.COORDINATION_LOST, Runbook.DURABLE_STORE_SILENT);
+
+    /** How long the warnings about tasks wait after an outage. */
+    private static final long AFTER_OUTAGE = Duration.ofMinutes(2).toNanos();
+
+    /** The same for a task whose points are falling. A rare task needs over five minutes to lose them. */
+    private static final long RECOVERY_AFTER_OUTAGE = Duration.ofMinutes(10).toNanos();
+
+    /** A failed schedule is resolved when it has had no failure for this time, and for about three runs. */
+    private static final long SCHEDULE_PATIENCE = Duration.ofMinutes(5).toNanos();
+
+    private static final int RUNS_WITHOUT_FAILURE = 3;
 
     /** These concerns of a task are no symptoms of its failing, because an operator must act on them after the fault too. */
     private static final Set<Runbook> NO_SYMPTOMS =
@@ -84,6 +106,15 @@ final class AlertQueue {
         /** Whether this node has posted the start. The chat may show a message that it has not confirmed. */
         boolean wasPosted;
 
+        /** Whether the start waits for a common message. It is then sent even if the concern has left the status. */
+        boolean isCollected;
+
+        /** When this node first saw the current {@link Finding#since}, which each failure of a schedule changes. */
+        long renewedAt;
+
+        /** How long the concern must be absent before it ends. */
+        long endsAfter = PATIENCE;
+
         /** The other member that owns the alert, or has owned it last; null if this node or no node does. */
         @Nullable
         Node owner;
@@ -93,6 +124,7 @@ final class AlertQueue {
             this.finding = finding;
             this.firstSeenAt = now;
             this.since = now;
+            this.renewedAt = now;
         }
 
         boolean isOwnedHere() {
@@ -101,11 +133,21 @@ final class AlertQueue {
 
         void onPresent(Finding current, long now) {
             boolean isWorse = current.severity().compareTo(finding.severity()) > 0;
+            renewedAt = Objects.equals(current.since(), finding.since()) ? renewedAt : now;
             finding = current;
+            // The failure of a schedule lasts until the next run, and so shows the period.
+            endsAfter = isFailedSchedule()
+                    ? Math.min(Math.max(SCHEDULE_PATIENCE, RUNS_WITHOUT_FAILURE * (now - renewedAt)), RETENTION)
+                    : PATIENCE;
             if ((now - firstSeenAt >= PATIENCE || state != State.NEW) && (state != State.OPEN || isWorse)) {
                 state = State.OPEN;
                 since = now;
             }
+        }
+
+        private boolean isFailedSchedule() {
+            Subject subject = finding.subject();
+            return finding.runbook() == Runbook.TASKS_FAILED && subject != null && subject.scheduleId() != null;
         }
 
         /** Keeps the end of an open concern back, because the fault may return. */
@@ -120,8 +162,12 @@ final class AlertQueue {
             if (state == State.OPEN || (state == State.ABSENT && mayOmitConcerns(status))) {
                 state = State.ABSENT;
                 since = now;
-            } else if (state == State.ABSENT && now - since >= PATIENCE && isResolved(status, members)) {
+            } else if (state == State.ABSENT
+                    && now - since >= endsAfter
+                    && !isCollected
+                    && isResolved(status, members)) {
                 state = State.ENDED;
+                since = now;
             }
         }
 
@@ -153,11 +199,19 @@ final class AlertQueue {
     private final Map<String, Concern> concernsById = new LinkedHashMap<>();
     private long nextMessageAt;
 
+    /** When the chat last accepted the start of a concern about a task from this node. */
+    private long taskAlertAt;
+
+    /** When an outage was last open. */
+    private long outageAt;
+
     /** The concerns of the message that is due. */
     private List<Concern> due = List.of();
 
     AlertQueue(long now) {
         nextMessageAt = now;
+        taskAlertAt = now - COLLECTION;
+        outageAt = now - RECOVERY_AFTER_OUTAGE;
     }
 
     /** Records the status, and returns the alerts of the next message, most urgent first. Returns none if no message is due. */
@@ -165,19 +219,24 @@ final class AlertQueue {
         List<Node> others =
                 members.stream().filter(node -> !node.isSameProcessAs(self)).toList();
         updateConcerns(status, members, others, now);
-        boolean sendsAll = isFirstMember(self, others) || isOpen(Runbook.COORDINATION_LOST);
+        updateOutage(now);
+        // Without the coordination store, this node cannot read what the other members have sent.
+        boolean isAlone = isOpen(Runbook.COORDINATION_LOST);
+        boolean sendsAll = isAlone || isFirstMember(self, others);
         concernsById.values().removeIf(concern -> !updateOwner(concern, self, others, isSender(concern, sendsAll)));
         dropExcessEnds();
-        boolean hasOlderMember = others.stream().anyMatch(node -> BEST_OWNER.compare(node, self) < 0);
-        due = concernsById.values().stream()
-                .filter(concern -> now - nextMessageAt >= 0)
+        boolean hasOlderMember = !isAlone && others.stream().anyMatch(node -> BEST_OWNER.compare(node, self) < 0);
+        List<Concern> unsent = concernsById.values().stream()
                 .filter(concern -> concern.state == State.ENDED
                         ? concern.owner == null
                         : hasNews(concern)
                                 && isSender(concern, sendsAll)
                                 && !(hasOlderMember && waitsForOlderMember(concern, self, now))
-                                && !isHeldBack(concern, status, now))
+                                && !isHeldBack(concern, status, now)
+                                && !mayBeDueToOutage(concern.finding, status, now))
                 .toList();
+        boolean waits = collect(unsent, now);
+        due = waits || now - nextMessageAt < 0 ? List.of() : unsent;
         return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
                 .sorted(MOST_URGENT)
@@ -197,6 +256,7 @@ final class AlertQueue {
             } else if (accepted) {
                 concern.sent = concern.finding.severity();
                 concern.owner = null;
+                taskAlertAt = concern.finding.task() == null ? taskAlertAt : now;
             }
         }
     }
@@ -242,6 +302,59 @@ final class AlertQueue {
                 .values()
                 .removeIf(concern -> (concern.state == State.NEW && !present.containsKey(concern.id))
                         || (concern.state == State.ABSENT && now - concern.since >= RETENTION));
+    }
+
+    /** Lets the concerns of one outage start and end together, although this node notices them some seconds apart. */
+    private void updateOutage(long now) {
+        List<Concern> outages = concernsById.values().stream()
+                .filter(concern -> OUTAGES.contains(concern.finding.runbook()))
+                .toList();
+        outageAt = OUTAGES.stream().anyMatch(this::isOpen) ? now : outageAt;
+        boolean starts = outages.stream().anyMatch(AlertQueue::hasNews);
+        boolean ends = outages.stream().anyMatch(concern -> concern.state == State.ENDED);
+        for (Concern concern : concernsById.values()) {
+            boolean isPart = outages.contains(concern) || concern.finding.runbook() == Runbook.NO_MASTER;
+            if (isPart && ((starts && concern.state == State.NEW) || (ends && concern.state == State.ABSENT))) {
+                concern.state = concern.state == State.NEW ? State.OPEN : State.ENDED;
+                concern.since = now;
+            }
+        }
+    }
+
+    /** Returns whether the finding is a warning about a task that has not yet outlasted an outage. */
+    private boolean mayBeDueToOutage(Finding finding, Status status, long now) {
+        String task = finding.task();
+        if (task == null || finding.severity() == Severity.CRITICAL) {
+            return false;
+        }
+        boolean recovers = finding.runbook() == Runbook.TASK_FAILING
+                && status.diagnosis().accounts().stream()
+                        .anyMatch(account -> account.owner().equals(Owner.ofTask(task)) && account.falling());
+        return now - outageAt < (recovers ? RECOVERY_AFTER_OUTAGE : AFTER_OUTAGE);
+    }
+
+    /** Returns whether all these alerts wait, and records the starts that do. Otherwise all are sent together. */
+    private boolean collect(List<Concern> unsent, long now) {
+        Set<Runbook> openInChat = concernsById.values().stream()
+                .filter(concern -> concern.sent != Severity.INFO && concern.state != State.ENDED)
+                .map(concern -> concern.finding.runbook())
+                .collect(Collectors.toSet());
+        boolean waits = unsent.stream().allMatch(concern -> canWait(concern, openInChat, now));
+        Set<Concern> starts =
+                unsent.stream().filter(concern -> concern.state != State.ENDED).collect(Collectors.toSet());
+        concernsById
+                .values()
+                .forEach(concern -> concern.isCollected = starts.contains(concern) && (waits || concern.isCollected));
+        return waits;
+    }
+
+    /** The first warning of a kind does not wait, and neither does the last end. */
+    private boolean canWait(Concern concern, Set<Runbook> openInChat, long now) {
+        return concern.finding.task() != null
+                && concern.finding.severity() != Severity.CRITICAL
+                && concern.sent != Severity.CRITICAL
+                && openInChat.contains(concern.finding.runbook())
+                && now - (concern.state == State.ENDED ? concern.since : taskAlertAt) < COLLECTION;
     }
 
     /**
@@ -315,9 +428,7 @@ final class AlertQueue {
 
     /** Returns whether this node starts, stops or cannot read a store. */
     private static boolean mayOmitConcerns(Status status) {
-        return !status.isComplete()
-                || status.has(finding -> finding.runbook() == Runbook.COORDINATION_LOST
-                        || finding.runbook() == Runbook.DURABLE_STORE_SILENT);
+        return !status.isComplete() || status.has(finding -> OUTAGES.contains(finding.runbook()));
     }
 
     private void dropExcessEnds() {
@@ -329,14 +440,15 @@ final class AlertQueue {
     }
 
     private static boolean hasNews(Concern concern) {
-        return concern.state == State.OPEN && concern.finding.severity().compareTo(concern.sent) > 0;
+        return (concern.state == State.OPEN || concern.isCollected)
+                && concern.finding.severity().compareTo(concern.sent) > 0;
     }
 
     private static boolean waitsForOlderMember(Concern concern, Node self, long now) {
         boolean othersMaySeeIt = concern.finding.isSameOnAllNodes()
                 || concern.finding.runbook() == Runbook.NODE_SICK
                 || !concern.finding.isOwn(self.id());
-        return othersMaySeeIt && now - concern.since < OLDER_MEMBER_WAIT;
+        return othersMaySeeIt && !concern.isCollected && now - concern.since < OLDER_MEMBER_WAIT;
     }
 
     private static boolean isSender(Concern concern, boolean sendsAll) {

@@ -33,6 +33,7 @@ class AlertQueueTest {
     private static final Node N1 = aNode("n1", "a").build();
     private static final Node N2 = aNode("n2", "b").build();
     private static final Finding FAILED = failed("mail", Severity.WARNING);
+    private static final Finding LOST = warning(Runbook.COORDINATION_LOST, Cause.GENERAL, null);
 
     private AlertQueue queue = new AlertQueue(0);
     private Node self = N2;
@@ -435,12 +436,100 @@ class AlertQueueTest {
     }
 
     @Test
-    void aNodeSendsEverythingAfterALastingLossOfTheCoordinationStore() {
-        Finding lost = warning(Runbook.COORDINATION_LOST, Cause.GENERAL, null);
+    void aNodeSendsTheConcernsOfTheStoresAfterALastingLossOfTheCoordinationStore() {
+        Finding corrupt = warning(Runbook.ROWS_QUARANTINED, Cause.GENERAL, null);
         members = List.of(N1, N2);
+        during(60, corrupt);
+
+        assertThat(during(60, corrupt, LOST))
+                .containsExactly("90 WARNING rows-quarantined", "90 WARNING coordination-lost");
+    }
+
+    @Test
+    void theConcernsOfAnOutageStartAndEndInOneMessage() {
+        Finding silent = warning(Runbook.DURABLE_STORE_SILENT, Cause.GENERAL, null);
+        Finding noMaster = finding(Runbook.NO_MASTER, Cause.GENERAL, null, null, Severity.CRITICAL, "no-master");
+        members = List.of(N1, N2);
+        during(5, silent);
+        during(10, silent, LOST);
+
+        assertThat(during(85, silent, LOST, noMaster))
+                .containsExactly(
+                        "30 CRITICAL no-master", "30 WARNING durable-store-silent", "30 WARNING coordination-lost");
+        during(10, LOST, noMaster);
+        during(10, noMaster);
+        assertThat(during(100)).hasSize(3).allMatch(alert -> alert.startsWith("135 ended"));
+    }
+
+    @Test
+    void anOutageHoldsBackOnlyTheWarningsAboutTasksUntilTheyHaveOutlastedIt() {
+        Finding passing = failed("passing", Severity.WARNING);
+        during(60, LOST);
+
+        assertThat(during(540, LOST, FAILED, passing, aboutMail(Runbook.TASK_FAILING, Severity.CRITICAL)))
+                .containsExactly("90 CRITICAL task-failing");
+        assertThat(during(60, FAILED, passing)).noneMatch(alert -> alert.contains("WARNING"));
+        assertThat(during(600, FAILED)).containsExactly("715 WARNING mail");
+    }
+
+    @Test
+    void furtherWarningsOfAKindWaitFiveMinutesForACommonMessage() {
+        Finding other = failed("b", Severity.WARNING);
+        during(60, FAILED);
+        assertThat(during(60, FAILED, other)).isEmpty();
+
+        assertThat(during(600, FAILED, other, failed("c", Severity.WARNING)))
+                .containsExactly("330 WARNING b", "330 WARNING c");
+    }
+
+    @Test
+    void aCriticalAlertAndTheFirstWarningOfAKindDoNotWaitForACommonMessage() {
+        Finding critical = failed("b", Severity.CRITICAL);
         during(60, FAILED);
 
-        assertThat(during(60, FAILED, lost)).containsExactly("90 WARNING mail", "90 WARNING coordination-lost");
+        assertThat(during(60, FAILED, critical)).containsExactly("90 CRITICAL b");
+        assertThat(during(60, FAILED, critical, aboutMail(Runbook.LONG_RUN, Severity.WARNING)))
+                .containsExactly("150 WARNING long-run");
+    }
+
+    @Test
+    void aWarningThatLeavesTheStatusWhileItWaitsForACommonMessageIsStillSent() {
+        during(60, FAILED);
+        during(60, FAILED, failed("b", Severity.WARNING));
+
+        assertThat(during(600, FAILED)).containsExactly("330 WARNING b", "640 ended b");
+    }
+
+    @Test
+    void anEndWaitsForTheOtherEndsOfItsKind() {
+        during(60, FAILED, failed("b", Severity.WARNING));
+        assertThat(during(120, FAILED)).isEmpty();
+
+        assertThat(during(60)).containsExactly("210 ended mail", "210 ended b");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"60, 300", "240, 705", "3600, 1800"})
+    void aFailedScheduleEndsAfterFiveMinutesAndAboutThreeRunsWithoutAFailure(int period, int wait) {
+        Subject schedule = new Subject("sync", null, "", null);
+        for (int run = 0; run < 5; run++) {
+            Instant failedAt = Instant.ofEpochSecond(second);
+            during(
+                    period,
+                    new Finding(
+                            Runbook.TASKS_FAILED,
+                            Cause.GENERAL,
+                            null,
+                            Severity.WARNING,
+                            null,
+                            schedule,
+                            "sync",
+                            failedAt,
+                            null,
+                            Set.of()));
+        }
+
+        assertThat(during(3600)).containsExactly((5 * period + wait) + " ended sync");
     }
 
     @Test
