@@ -34,9 +34,19 @@ public final class Tasks {
 
     /** Returns a task whose {@code @Scheduled} has placeholders. */
     public static TaskDefinition of(Class<?> beanClass, String methodName, StringValueResolver expressions) {
+        return of("bean", beanClass, methodName, expressions);
+    }
+
+    /** Returns a task of the bean with this name, so that one method can stand for many tasks. */
+    public static TaskDefinition ofBean(String beanName, Class<?> beanClass, String methodName) {
+        return of(beanName, beanClass, methodName, text -> text);
+    }
+
+    private static TaskDefinition of(
+            String beanName, Class<?> beanClass, String methodName, StringValueResolver expressions) {
         Map<Method, TaskDefinition> tasks = new TaskDefinitionFactory(
                         text -> text, DEFAULTS, role -> role, any -> null, Balance.ROUND_ROBIN, Map.of())
-                .definitions("bean", beanClass, expressions);
+                .definitions(beanName, beanClass, expressions);
         return tasks.entrySet().stream()
                 .filter(entry -> entry.getKey().getName().equals(methodName))
                 .findFirst()

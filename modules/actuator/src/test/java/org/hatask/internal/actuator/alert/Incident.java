@@ -6,6 +6,7 @@ import static org.hatask.internal.dispatch.SimulatedClock.SECOND;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -13,6 +14,7 @@ import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.hatask.HaTask;
 import org.hatask.internal.actuator.alert.Operator.Message;
@@ -80,6 +82,7 @@ final class Incident {
     private final Effect effect;
     private final List<Step> steps = new ArrayList<>();
     private final List<Target> targets = new ArrayList<>();
+    private final Map<TaskDefinition, Long> periods = new LinkedHashMap<>();
     private int nodes = 4;
     private int callsPerSecond = 1;
     private long watchedAfterEnd = MINUTE;
@@ -104,6 +107,17 @@ final class Incident {
 
     Incident callsPerSecond(int count) {
         callsPerSecond = count;
+        return this;
+    }
+
+    /** Calls the task with this period. The fault affects that task too. */
+    Incident calling(TaskDefinition called, long period) {
+        periods.put(called, period);
+        return this;
+    }
+
+    Incident watchedAfterEnd(long time) {
+        watchedAfterEnd = time;
         return this;
     }
 
@@ -178,6 +192,22 @@ final class Incident {
         });
     }
 
+    Incident atMostMessages(int count) {
+        return expect("at most " + count + " messages", play -> play.operator.messages.size() <= count);
+    }
+
+    /** Expects that the chat gets each failing task within six minutes after the status, and later its end. */
+    Incident postsEachFailingTask() {
+        return expect(
+                "each task and its end are posted",
+                play -> periods.keySet().stream()
+                        .map(TaskDefinition::name)
+                        .allMatch(failing -> play.operator.namedAnywhere.containsKey(failing)
+                                && play.posted(Runbook.TASK_FAILING, failing, false)
+                                        <= play.operator.namedAnywhere.get(failing) - BEGIN + 6 * MINUTE
+                                && play.posted(Runbook.TASK_FAILING, failing, true) != NEVER));
+    }
+
     Incident sparesOtherCalls() {
         return expect(
                         "other calls stay",
@@ -205,26 +235,32 @@ final class Incident {
         final Operator operator;
 
         Play(long seed) {
-            cluster = new SimulatedCluster(List.of(task, BYSTANDER), standalone, seed);
+            Set<TaskDefinition> faulty =
+                    Stream.concat(Stream.of(task), periods.keySet().stream()).collect(Collectors.toSet());
+            List<TaskDefinition> all = Stream.concat(Stream.of(task, BYSTANDER), periods.keySet().stream())
+                    .distinct()
+                    .toList();
+            cluster = new SimulatedCluster(all, standalone, seed);
             operator = cluster.operator;
             for (int i = 0; i < nodes; i++) {
                 cluster.start(i == 0 ? skewOfFirstNode : Duration.ZERO);
                 cluster.runFor(cluster.random.nextLong(SECOND, 4 * SECOND));
             }
             cluster.fault = (member, attempt, usual) ->
-                    isFaulty() && attempt.task().equals(task) && (badNode == null || badNode.equals(member.id))
+                    isFaulty() && faulty.contains(attempt.task()) && (badNode == null || badNode.equals(member.id))
                             ? effect.apply(this, usual)
                             : usual;
             steps.forEach(step ->
                     cluster.after(step.at() - cluster.now(), () -> step.action().accept(cluster, task)));
             cluster.every(SECOND, () -> {
-                for (int i = 0; i < callsPerSecond && cluster.now() < callsUntil; i++) {
+                for (int i = 0; i < callsPerSecond && cluster.now() < callsUntil && !periods.containsKey(task); i++) {
                     callSoon(task);
                 }
                 if (isFaulty()) {
                     callSoon(BYSTANDER);
                 }
             });
+            periods.forEach((called, period) -> cluster.every(period, () -> callSoon(called)));
             cluster.runFor(end + watchedAfterEnd - cluster.now());
         }
 
@@ -247,6 +283,17 @@ final class Incident {
 
         long named() {
             return timeOf(operator.namedEverywhere);
+        }
+
+        long namedAnywhere() {
+            return timeOf(operator.namedAnywhere);
+        }
+
+        /** Returns when the chat first got the start or the end of a concern about the task. */
+        long posted(Runbook runbook, String about, boolean ended) {
+            return first(operator.messages.stream()
+                    .filter(message -> message.findings(runbook, ended).anyMatch(found -> about.equals(found.task())))
+                    .map(Message::at));
         }
 
         long marked() {
@@ -308,6 +355,7 @@ final class Incident {
         Set<String> wrongBlame() {
             Set<String> named = new TreeSet<>(operator.namedAnywhere.keySet());
             named.remove(culprit());
+            periods.keySet().forEach(called -> named.remove(called.name()));
             return named;
         }
 

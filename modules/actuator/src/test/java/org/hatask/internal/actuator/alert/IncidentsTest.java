@@ -9,10 +9,15 @@ import static org.hatask.internal.dispatch.SimulatedClock.MILLI;
 import static org.hatask.internal.dispatch.SimulatedClock.SECOND;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Random;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hatask.Delivery;
@@ -26,13 +31,17 @@ import org.hatask.internal.actuator.alert.SimulatedCluster.Run;
 import org.hatask.internal.actuator.status.Runbook;
 import org.hatask.internal.cluster.NodeState;
 import org.hatask.internal.definition.TaskDefinition;
+import org.hatask.internal.definition.TaskRegistry;
+import org.hatask.internal.dispatch.SimulatedClock;
 import org.hatask.internal.execute.Tasks;
 import org.hatask.support.Extended;
 import org.hatask.support.Proof;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.http.HttpStatus;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.web.server.ResponseStatusException;
 
 /**
@@ -69,6 +78,16 @@ class IncidentsTest {
 
         @HaTask(delivery = Delivery.DURABLE, retry = @Retry(maxAttempts = 1000))
         public void export() {}
+
+        @HaTask(delivery = Delivery.DURABLE, slots = 1)
+        public void print() {}
+
+        @HaTask(delivery = Delivery.DURABLE, slots = 4)
+        public void scan() {}
+
+        @Scheduled(cron = "0 * * * * *")
+        @HaTask(retry = @Retry(maxAttempts = 1))
+        public void sync() {}
     }
 
     private static final TaskDefinition PLAIN = Tasks.of(Shop.class, "price");
@@ -80,6 +99,12 @@ class IncidentsTest {
     private static final TaskDefinition MASTER_TIMEOUT_10S = Tasks.of(Shop.class, "reserve");
     private static final TaskDefinition STORED = Tasks.of(Shop.class, "mail");
     private static final TaskDefinition STORED_FOR_DAYS = Tasks.of(Shop.class, "export");
+    private static final TaskDefinition STORED_ONE_SLOT = Tasks.of(Shop.class, "print");
+    private static final TaskDefinition STORED_FOUR_SLOTS = Tasks.of(Shop.class, "scan");
+    private static final TaskDefinition SCHEDULED = Tasks.of(Shop.class, "sync");
+
+    /** The seconds between the calls of ten tasks. The rarest one is named only after half an hour. */
+    private static final List<Integer> MIXED_PERIODS = List.of(1, 2, 3, 5, 10, 20, 30, 45, 60, 80);
 
     private static final Effect NONE = (play, usual) -> usual;
     private static final Effect THROW = (play, usual) -> THROWS;
@@ -256,6 +281,132 @@ class IncidentsTest {
                         .within(55, "outage", Play::outage));
     }
 
+    private static Incident storedTaskHangs(String name, TaskDefinition task, Effect effect, int postedWithin) {
+        return new Incident(name, task, (postedWithin + 60) * SECOND, effect)
+                .within(postedWithin, "long run posted", play -> play.posted(Runbook.LONG_RUN, task.name(), false));
+    }
+
+    /** The new nodes have seen no success, so they cannot count the task as stuck. */
+    private static Incident hangsAfterRestart(String name, TaskDefinition task) {
+        return storedTaskHangs(name, task, HANG, 300).nodes(3).at(0, (cluster, any) -> {
+            for (SimulatedMember member : List.copyOf(cluster.members)) {
+                cluster.crash(member);
+                cluster.after(12 * SECOND, () -> cluster.start(Duration.ZERO));
+            }
+        });
+    }
+
+    static Stream<Incident> longRuns() {
+        return selected(
+                hangsAfterRestart("stored, all slots hang after a restart", STORED_FOUR_SLOTS),
+                hangsAfterRestart("stored, all hang after a restart, slots are free", STORED)
+                        .calling(STORED, 20 * SECOND),
+                storedTaskHangs("stored, the only slot hangs", STORED_ONE_SLOT, HANG, 300)
+                        .nodes(1),
+                storedTaskHangs("stored, one hangs among moving ones", STORED, NONE, 31 * 60)
+                        .at(0, (cluster, task) -> cluster.call(task, Run.taking(DAY))),
+                new Incident("stored, one takes 20 minutes among moving ones", STORED, 21 * MINUTE, NONE)
+                        .at(0, (cluster, task) -> cluster.call(task, Run.taking(20 * MINUTE)))
+                        .isSilent(),
+                storedTaskHangs("a scheduled run hangs", SCHEDULED, HANG, 90).calling(SCHEDULED, MINUTE));
+    }
+
+    private static Incident nodeJoins(String name, long duration, Effect effect) {
+        return new Incident(name, PLAIN, duration, effect)
+                .nodes(3)
+                .callsPerSecond(30)
+                .onlyOn("n4")
+                .at(0, (cluster, task) -> cluster.start(Duration.ZERO));
+    }
+
+    /** Each caller has its own breaker, which needs ten calls. A node that stays slow is marked after about 8 s. */
+    static Stream<Incident> coldNodes() {
+        Effect connects = (play, usual) -> Run.taking(play.remaining() + usual.nanos());
+        Effect slow = (play, usual) -> Run.taking(3 * SECOND);
+        Incident bursts = nodeJoins("a new node stays slow, rare bursts", 12 * MINUTE, slow)
+                .callsEndAfter(0)
+                .within(7 * 60, "named", Play::namedAnywhere);
+        for (long start = MINUTE; start < 12 * MINUTE; start += 5 * MINUTE) {
+            for (int i = 0; i < 300; i++) {
+                bursts.at(start + i * 30 * MILLI, (cluster, task) -> cluster.call(task, Run.taking(100 * MILLI)));
+            }
+        }
+        return selected(
+                nodeJoins("a new node needs 8 s for a connection", 8 * SECOND, connects)
+                        .watchedAfterEnd(2 * MINUTE)
+                        .within(15, "marked", Play::marked)
+                        .isSilent(),
+                nodeJoins("a new node needs 3 s, 100 calls a second", 3 * SECOND, slow)
+                        .callsPerSecond(100)
+                        .within(15, "marked", Play::marked)
+                        .isSilent(),
+                nodeJoins("a new node stays slow", 2 * MINUTE, slow)
+                        .within(15, "marked", Play::marked)
+                        .within(10, "moved", Play::workMoved)
+                        .namedWithin(65),
+                bursts);
+    }
+
+    /** Ten tasks on three nodes fail for 30 minutes. The last tasks are durable. */
+    private static Incident tenTasks(String name, List<Integer> periods, int durable) {
+        List<TaskDefinition> tasks = IntStream.range(0, 10)
+                .mapToObj(i -> Tasks.ofBean("shop" + i, Shop.class, i < 10 - durable ? "price" : "mail"))
+                .toList();
+        Incident incident = new Incident("ten tasks, " + name, tasks.get(0), 30 * MINUTE, THROW);
+        for (int i = 0; i < tasks.size(); i++) {
+            incident.calling(tasks.get(i), periods.get(i) * SECOND);
+        }
+        return incident.nodes(3).watchedAfterEnd(20 * MINUTE).blamesNoOther();
+    }
+
+    private static Incident databaseIsDown(String name, boolean coordinates, long duration) {
+        return tenTasks(name, MIXED_PERIODS, 2)
+                .at(-MINUTE, (cluster, task) -> cluster.coordinatesInDatabase = coordinates)
+                .at(0, (cluster, task) -> cluster.stopDatabase())
+                .at(duration, (cluster, task) -> cluster.startDatabase())
+                .expect(
+                        "the first message names the database",
+                        play -> play.operator.messages.get(0).text().contains("Check the database"));
+    }
+
+    private static Incident flakyJob(int minutes) {
+        long period = minutes * MINUTE;
+        Effect everyThird = (play, usual) -> play.cluster.now() / period % 3 == 0 ? THROWS : usual;
+        return new Incident("every third run fails, period " + minutes + " min", SCHEDULED, 12 * period, everyThird)
+                .calling(SCHEDULED, period)
+                .watchedAfterEnd(5 * MINUTE + 4 * period)
+                .atMostMessages(2)
+                .within(3 * minutes * 60 + 60, "posted", play -> play.posted(Runbook.TASKS_FAILED, "bean.sync", false))
+                .within(16 * minutes * 60 + 300, "ended", play -> play.posted(Runbook.TASKS_FAILED, "bean.sync", true));
+    }
+
+    static Stream<Incident> commonCauses() {
+        return selected(
+                tenTasks("mixed rates", MIXED_PERIODS, 0).atMostMessages(8).postsEachFailingTask(),
+                tenTasks("mixed rates, three durable", MIXED_PERIODS, 3)
+                        .atMostMessages(8)
+                        .postsEachFailingTask(),
+                tenTasks("durable", List.of(2, 3, 4, 5, 6, 8, 10, 15, 20, 30), 10)
+                        .atMostMessages(8)
+                        .postsEachFailingTask(),
+                databaseIsDown("coordinating database is down", true, 30 * MINUTE)
+                        .atMostMessages(6),
+                databaseIsDown("coordinating database is down, 5 nodes", true, 30 * MINUTE)
+                        .nodes(5)
+                        .atMostMessages(10),
+                databaseIsDown("database is down, ZooKeeper is up", false, 30 * MINUTE)
+                        .atMostMessages(2),
+                databaseIsDown("failing outlasts the database", true, 10 * MINUTE)
+                        .within(13 * 60, "posted", play -> play.posted(Runbook.TASK_FAILING, "shop0.price", false)),
+                tenTasks("ZooKeeper is down", MIXED_PERIODS, 0)
+                        .at(0, (cluster, task) -> cluster.storeDownSince = cluster.instant())
+                        .at(30 * MINUTE, (cluster, task) -> cluster.restoreStore())
+                        .atMostMessages(6),
+                flakyJob(1),
+                flakyJob(2),
+                flakyJob(10));
+    }
+
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("sample")
     void commonIncidentsMeetTheirTargets(Incident incident) {
@@ -264,7 +415,7 @@ class IncidentsTest {
 
     @Extended
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource({"failingTasks", "badNodes"})
+    @MethodSource({"failingTasks", "badNodes", "longRuns", "coldNodes", "commonCauses"})
     void otherIncidentsMeetTheirTargets(Incident incident) {
         play(incident);
     }
@@ -350,6 +501,41 @@ class IncidentsTest {
             }
         });
         assertThat(misses).isEmpty();
+    }
+
+    /** Plays only the task store, because an average needs many weeks. An alert needs four checks in a row. */
+    @Proof
+    @ParameterizedTest
+    @CsvSource({"3, 1.5, 1.5, 12", "60, 60, 1, 12", "60, 60, 1, 4", "60, 120, 1, 12", "600, 300, 1, 12"})
+    void unevenDurationsOfADurableTaskSendAtMostOneAlertAWeek(int period, double median, double sigma, int slots) {
+        int weeks = 20;
+        SimulatedClock clock = new SimulatedClock();
+        SimulatedTaskStore store =
+                new SimulatedTaskStore(new TaskRegistry(List.of(STORED)), () -> Instant.EPOCH.plusNanos(clock.now()));
+        Random random = new Random(period);
+        Queue<Long> slotsFreeAt = new PriorityQueue<>(Collections.nCopies(slots, 0L));
+        clock.every(period * SECOND, () -> {
+            String id = store.submit(STORED);
+            long wait = Math.max(0, slotsFreeAt.remove() - clock.now());
+            long end = wait + logNormal(random, median, sigma).nanos();
+            slotsFreeAt.add(clock.now() + end);
+            clock.after(wait, () -> store.start(id, "n1"));
+            clock.after(end, () -> store.succeed(id));
+        });
+
+        int alerts = 0;
+        int checksInARow = 0;
+        while (clock.now() < weeks * 7 * DAY) {
+            clock.runFor(10 * SECOND);
+            store.checkLongRuns();
+            checksInARow = store.longRuns().isEmpty() ? 0 : checksInARow + 1;
+            alerts += checksInARow == 4 ? 1 : 0;
+        }
+
+        System.out.printf(
+                "every %d s, median %.1f s, sigma %.1f, %d slots: %.2f alerts a week%n",
+                period, median, sigma, slots, (double) alerts / weeks);
+        assertThat(alerts).isLessThanOrEqualTo(weeks);
     }
 
     private static SimulatedCluster play(Load load, long seed) {

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.hatask.internal.actuator.report.HaReport.HealthStatus;
 import org.hatask.internal.actuator.report.HaReport.Severity;
 import org.hatask.internal.actuator.status.Finding;
@@ -29,6 +30,13 @@ final class Operator {
     private static final Set<String> OTHER_ALARMS = Set.of("long-run", "task-not-stopping");
 
     record Message(long at, List<Alert> alerts, String text) {
+
+        /** Returns the findings of the runbook whose start or end this message reports. */
+        Stream<Finding> findings(Runbook runbook, boolean ended) {
+            return alerts.stream()
+                    .filter(alert -> alert.ended() == ended && alert.finding().runbook() == runbook)
+                    .map(Alert::finding);
+        }
 
         boolean isOnlyAbout(Runbook runbook) {
             return alerts.stream().allMatch(alert -> alert.finding().runbook() == runbook);

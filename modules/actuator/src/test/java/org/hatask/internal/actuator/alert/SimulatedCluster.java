@@ -25,8 +25,9 @@ import org.hatask.internal.cluster.Partition;
 import org.hatask.internal.definition.TaskDefinition;
 import org.hatask.internal.definition.TaskRegistry;
 import org.hatask.internal.dispatch.SimulatedClock;
+import org.hatask.internal.durable.model.TaskStoreOutage;
 import org.hatask.internal.durable.watch.DurableStatus;
-import org.hatask.internal.durable.watch.TaskFailures;
+import org.hatask.internal.durable.watch.Standstill;
 import org.hatask.internal.health.Verdict;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +74,9 @@ final class SimulatedCluster extends SimulatedClock {
     Fault fault = (member, attempt, usual) -> usual;
     long epoch;
 
+    /** Whether the database of the tasks also coordinates the cluster. Otherwise ZooKeeper does. */
+    boolean coordinatesInDatabase;
+
     /** The writes of member records, without those of joining and stopping nodes. */
     int writes;
 
@@ -81,17 +85,19 @@ final class SimulatedCluster extends SimulatedClock {
 
     private final Map<String, Node> records = new LinkedHashMap<>();
     private final List<HaReport.DepartureInfo> vanished = new ArrayList<>();
-    private final Map<String, TaskFailures> failedTasks = new LinkedHashMap<>();
+    private final SimulatedTaskStore taskStore;
+    private @Nullable TaskStoreOutage taskStoreOutage;
     private @Nullable Master master;
     private int startedMembers;
-    private long storedTasks;
     private long lastActivityAt;
 
     SimulatedCluster(List<TaskDefinition> tasks, boolean standalone, long seed) {
         this.tasks = new TaskRegistry(tasks);
         this.standalone = standalone;
         this.random = new Random(new Random(seed).nextLong());
+        taskStore = new SimulatedTaskStore(this.tasks, this::instant);
         every(SECOND, this::tick);
+        every(10 * SECOND, taskStore::checkLongRuns);
     }
 
     Instant instant() {
@@ -228,6 +234,28 @@ final class SimulatedCluster extends SimulatedClock {
         });
     }
 
+    /** Stops the task store. If the database also coordinates the cluster, the nodes notice that later. */
+    void stopDatabase() {
+        taskStoreOutage = new TaskStoreOutage(instant(), "has not responded for 3s");
+        if (coordinatesInDatabase) {
+            after(7 * SECOND, () -> storeDownSince = instant());
+        }
+    }
+
+    void startDatabase() {
+        taskStoreOutage = null;
+        if (coordinatesInDatabase) {
+            after(7 * SECOND, this::restoreStore);
+        }
+    }
+
+    /** Returns when the lease of the master has ended for lack of the coordination store, or null. */
+    @Nullable
+    Instant leaseEnd() {
+        Instant end = storeDownSince == null ? null : storeDownSince.plusNanos(SESSION_TIMEOUT);
+        return end == null || end.isAfter(instant()) ? null : end;
+    }
+
     void restoreStore() {
         storeDownSince = null;
         members.forEach(member -> write(member.view().self()));
@@ -243,7 +271,7 @@ final class SimulatedCluster extends SimulatedClock {
         return new CoordinationStatus(
                 storeDownSince == null ? Connectivity.CONNECTED : Connectivity.LOST,
                 storeDownSince == null ? START : storeDownSince,
-                "zk:2181",
+                coordinatesInDatabase ? "jdbc:postgresql://db/shop" : "zk:2181",
                 Duration.ofNanos(SESSION_TIMEOUT),
                 null);
     }
@@ -284,10 +312,12 @@ final class SimulatedCluster extends SimulatedClock {
         return fault.apply(member, attempt, usual);
     }
 
-    /** Calls or submits the task on any member that is up. */
+    /** Calls or submits the task on any member that is up. A submission is lost while the task store is down. */
     void call(TaskDefinition task, Run run) {
         if (task.isStored()) {
-            claim(task, "stored-" + ++storedTasks, 1, run);
+            if (taskStoreOutage == null) {
+                claim(task, taskStore.submit(task), 1, run);
+            }
             return;
         }
         List<SimulatedMember> callers = members.stream()
@@ -319,11 +349,14 @@ final class SimulatedCluster extends SimulatedClock {
         List<SimulatedMember> pollers = new ArrayList<>(members);
         Collections.shuffle(pollers, random);
         for (SimulatedMember member : pollers) {
-            if (member.isUp() && member.hasFreeSlot(task) && mayClaim(member, task)) {
+            if (taskStoreOutage == null && member.isUp() && member.hasFreeSlot(task) && mayClaim(member, task)) {
+                taskStore.start(id, member.id);
                 Attempt attempt =
                         Attempt.ofRun(task, id, number, Partition.CLUSTER, 0, now(), member.id, "", Trace.NONE);
                 member.execute(attempt, run).thenAccept(outcome -> {
-                    if (!(outcome instanceof Outcome.Succeeded)) {
+                    if (outcome instanceof Outcome.Succeeded) {
+                        taskStore.succeed(id);
+                    } else {
                         retry(attempt, run);
                     }
                 });
@@ -348,15 +381,36 @@ final class SimulatedCluster extends SimulatedClock {
     private void retry(Attempt failed, Run run) {
         TaskDefinition task = failed.task();
         if (failed.number() >= task.retry().maxAttempts()) {
-            failedTasks.putIfAbsent(task.name(), new TaskFailures(task.name(), 1, instant(), "an error", null, true));
+            taskStore.fail(failed.taskId());
             return;
         }
         double seconds = Math.min(Math.pow(2, failed.number() - 1.0), 600) * random.nextDouble(0.8, 1.2);
+        taskStore.retryAfter(failed.taskId(), Duration.ofNanos((long) (seconds * SECOND)));
         after((long) (seconds * SECOND), () -> claim(task, failed.taskId(), failed.number() + 1, run));
     }
 
+    /** Stands for {@code WorkWatch.status}. */
     @Nullable
     DurableStatus durableStatus() {
-        return DurableStatus.withoutStore(List.of(), List.copyOf(failedTasks.values()), List.of());
+        if (taskStoreOutage == null) {
+            return DurableStatus.withoutStore(taskStore.longRuns(), taskStore.failures(), List.of());
+        }
+        return new DurableStatus(
+                taskStoreOutage,
+                null,
+                Map.of(),
+                List.of(),
+                List.of(),
+                taskStore.failures(),
+                List.of(),
+                List.of(),
+                0,
+                0,
+                null,
+                List.of(),
+                Standstill.NONE,
+                List.of(),
+                List.of(),
+                null);
     }
 }

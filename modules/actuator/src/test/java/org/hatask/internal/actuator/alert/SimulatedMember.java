@@ -346,7 +346,7 @@ final class SimulatedMember {
     }
 
     HaReport.@Nullable Masterless masterless() {
-        Instant since = cluster.storeDownSince != null ? cluster.storeDownSince : view.masterlessSince();
+        Instant since = cluster.leaseEnd() != null ? cluster.leaseEnd() : view.masterlessSince();
         return since == null ? null : new HaReport.Masterless(since, null, null);
     }
 
