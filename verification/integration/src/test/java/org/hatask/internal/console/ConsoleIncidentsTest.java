@@ -97,10 +97,12 @@ class ConsoleIncidentsTest extends ConsoleFixture {
 
     /** Repeats the work every second until the expression is true on the page. */
     private static void repeatUntil(Runnable work, String expression) {
-        await().atMost(Duration.ofMinutes(4)).pollInterval(Duration.ofSeconds(1)).until(() -> {
-            work.run();
-            return browser.evaluate("Boolean(" + expression + ")").asBoolean();
-        });
+        await().atMost(Duration.ofMinutes(4))
+                .pollInterval(Duration.ofSeconds(1))
+                .until(() -> {
+                    work.run();
+                    return browser.evaluate("Boolean(" + expression + ")").asBoolean();
+                });
     }
 
     @Test
@@ -113,7 +115,9 @@ class ConsoleIncidentsTest extends ConsoleFixture {
         repeatUntil(tenMails, "document.getElementById('nodes').innerText.includes('AVOIDED')");
         repeatUntil(tenMails, "document.querySelector('.event.routing') && document.querySelector('.bars.bad rect')");
 
-        assertThat(browser.text("#work")).containsPattern("Failed attempts [1-9]").contains("0 without a retry");
+        assertThat(browser.text("#work"))
+                .containsPattern("Failed attempts [1-9]")
+                .contains("0 without a retry");
         assertThat(browser.text("#events"))
                 .contains("is avoided", "task mail.send keeps failing")
                 .doesNotContain("UNHEALTHY");
@@ -123,7 +127,8 @@ class ConsoleIncidentsTest extends ConsoleFixture {
     @Test
     void tenFailingTasksAreOneListWithOneAdviceAndTheMetricNamesThem() throws Exception {
         startCluster(Selling.class, "shop");
-        List<Table> tables = List.copyOf(nodes.node("n1").getBeansOfType(Table.class).values());
+        List<Table> tables =
+                List.copyOf(nodes.node("n1").getBeansOfType(Table.class).values());
         open("n1");
 
         repeatUntil(
@@ -140,7 +145,8 @@ class ConsoleIncidentsTest extends ConsoleFixture {
                 .contains("Task stock.read keeps failing", "Task stock.write has ", "\"orders\" does not exist")
                 .containsOnlyOnce("Check the latest release")
                 .containsOnlyOnce("dismiss the failure");
-        assertThat(browser.evaluate("document.querySelectorAll('#concerns li li').length").asInt())
+        assertThat(browser.evaluate("document.querySelectorAll('#concerns li li').length")
+                        .asInt())
                 .isEqualTo(10);
         Scrape scrape = Scrape.of(nodes.port("n1"));
         assertThat(scrape.sum("ha_tasks_failing")).isEqualTo(10);

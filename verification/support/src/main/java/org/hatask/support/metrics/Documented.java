@@ -60,7 +60,9 @@ public final class Documented {
         for (JsonNode panel :
                 new ObjectMapper().readTree(Files.readString(DASHBOARD)).path("panels")) {
             if (panel.at("/gridPos/y").asInt() == 1) {
-                row.put(panel.path("title").asText(), panel.at("/targets/0/expr").asText());
+                row.put(
+                        panel.path("title").asText(),
+                        panel.at("/targets/0/expr").asText());
             }
         }
         return row;
