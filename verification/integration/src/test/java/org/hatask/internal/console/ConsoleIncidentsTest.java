@@ -142,7 +142,7 @@ class ConsoleIncidentsTest extends ConsoleFixture {
         assertThat(browser.text("#summary")).startsWith("Some work waits or fails, other tasks can run");
         assertThat(browser.text("#concerns"))
                 .startsWith("10 tasks have failures")
-                .contains("Task stock.read keeps failing", "Task stock.write has ", "\"orders\" does not exist")
+                .contains("Task stock.read keeps failing", "Task stock.write keeps failing", "Show the failures")
                 .containsOnlyOnce("Check the latest release")
                 .containsOnlyOnce("dismiss the failure");
         assertThat(browser.evaluate("document.querySelectorAll('#concerns li li').length")

@@ -34,6 +34,8 @@ export function charts(activity, now, name) {
   const failedAttempts = failed.map((count, minute) => count + retried[minute]);
   const start = `${MINUTES - first} min ago${activity.cutOff ? ', incomplete' : ''}`;
   const peak = values => `peak ${number(Math.max(...values))}/min`;
+  // Successes and failures share one scale, so that the heights of their bars can be compared.
+  const mostAttempts = Math.max(...succeeded, ...failedAttempts);
   const chart = (title, total, detail, values, tone, format = number) =>
     h(
       'figure',
@@ -44,6 +46,7 @@ export function charts(activity, now, name) {
         tone,
         56,
         minute => `${moment(Date.parse(activity.from) + (first + minute) * MINUTE, now)}: ${format(values[minute])}`,
+        tone === 'quiet' ? Math.max(...values) : mostAttempts,
       ),
       h('div', { class: 'axis' }, h('span', null, start), h('span', null, 'now')),
     );
@@ -80,8 +83,7 @@ export function smallChart({ succeeded, failed, retried }) {
   ];
 }
 
-function bars(values, tone, height, describe) {
-  const most = Math.max(...values);
+function bars(values, tone, height, describe, most = Math.max(...values)) {
   return s(
     'svg',
     { class: `bars ${tone}`, width: '100%', height, 'aria-hidden': 'true' },

@@ -56,7 +56,7 @@ function items(concerns, now) {
   return groupBy(concerns, kind).map(([key, group]) =>
     group.length > 1 && group[0].remedy
       ? list(key, group, now)
-      : group.map(concern => item([concern], now, advice([concern]))),
+      : group.map(concern => item(concern, now, concern.remedy)),
   );
 }
 
@@ -64,50 +64,44 @@ function isFailure({ runbook, severity }) {
   return severity === 'WARNING' && (runbook === 'task-failing' || runbook === 'tasks-failed');
 }
 
-function keyOf({ runbook, node, subject }) {
-  return JSON.stringify([runbook, node, subject]);
-}
-
+/** Renders a list with one advice. A task that keeps failing has one line, in which its failed runs are only a link. */
 function list(key, concerns, now) {
-  const [first] = concerns;
-  const rows = isFailure(first)
-    ? groupBy(concerns, concern => concern.subject.task).map(([, ofTask]) => ofTask)
-    : concerns.map(concern => [concern]);
+  const failing = concerns.filter(concern => concern.runbook === 'task-failing');
+  const others = concerns.filter(concern => !failing.includes(concern));
+  const ofSameTask = (among, { subject }) => among.find(other => other.subject?.task === subject?.task);
+  const tasks = new Set(concerns.filter(isFailure).map(concern => concern.subject.task));
+  const rows = [
+    failing.map(concern => item(concern, now, null, ofSameTask(others, concern))),
+    others.filter(concern => !ofSameTask(failing, concern)).map(concern => item(concern, now)),
+  ];
   return h(
     'li',
     { class: 'group', 'data-key': key },
-    isFailure(first) && rows.length > 1 && h('b', null, `${rows.length} tasks have failures`),
-    h(
-      'ul',
-      null,
-      rows.map(row => item(row, now)),
-    ),
-    h('p', { class: 'remedy' }, advice(concerns)),
+    tasks.size > 1 && h('b', null, `${tasks.size} tasks have failures`),
+    h('ul', null, rows),
+    h('p', { class: 'remedy' }, advice([...failing, ...others])),
   );
 }
 
 /** Returns one remedy for each runbook. */
 function advice(concerns) {
-  return groupBy(
-    concerns.filter(concern => concern.remedy),
-    concern => concern.runbook,
-  )
-    .map(([, [first]]) => `${first.remedy}.`)
-    .join(' ');
+  const byRunbook = groupBy(concerns, concern => concern.runbook);
+  return byRunbook.map(([, [first]]) => `${first.remedy}.`).join(' ');
 }
 
-/** Renders one concern, and below it the further concerns about its task. */
-function item([concern, ...further], now, remedy) {
+function item(concern, now, remedy, linked = concern) {
   return h(
     'li',
-    { class: concern.severity.toLowerCase(), 'data-key': keyOf(concern) },
+    {
+      class: concern.severity.toLowerCase(),
+      'data-key': JSON.stringify([concern.runbook, concern.node, concern.subject]),
+    },
     concern.node && [h('b', null, concern.node), ' '],
     concern.text,
     concern.since && h('span', { class: 'since' }, ` (for ${since(concern.since, now)})`),
-    remedy ? h('span', { class: 'remedy' }, `. ${remedy}`) : null,
+    remedy && h('span', { class: 'remedy' }, `. ${remedy}.`),
     ' ',
-    subjectLink(concern),
-    further.map(other => h('small', null, other.text, ' ', subjectLink(other))),
+    subjectLink(linked),
   );
 }
 
