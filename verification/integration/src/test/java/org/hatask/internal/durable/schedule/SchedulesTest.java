@@ -241,7 +241,7 @@ class SchedulesTest {
         for (int i = 0; i < 8; i++) {
             put(node, mail, "c" + i, Timing.cron("0 0 2 * * *", ZoneOffset.UTC), "[]");
         }
-        database.now = at("02T02:01");
+        database.now = at("02T02:06");
         scheduler().poll(List.of());
 
         for (Schedule schedule : store.schedules().list("a", new ScheduleQuery("", false, null, 8))) {
