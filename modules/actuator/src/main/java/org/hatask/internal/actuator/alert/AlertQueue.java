@@ -106,7 +106,7 @@ final class AlertQueue {
         /** Whether this node has posted the start. The chat may show a message that it has not confirmed. */
         boolean wasPosted;
 
-        /** Whether the start waits for a common message. It is then sent even if the concern has left the status. */
+        /** Whether the start waits for a common message. That message names it even if the concern has left the status. */
         boolean isCollected;
 
         /** When this node first saw the current {@link Finding#since}, which each failure of a schedule changes. */
@@ -135,8 +135,9 @@ final class AlertQueue {
             boolean isWorse = current.severity().compareTo(finding.severity()) > 0;
             renewedAt = Objects.equals(current.since(), finding.since()) ? renewedAt : now;
             finding = current;
-            // The failure of a schedule lasts until the next run, and so shows the period.
-            endsAfter = isFailedSchedule()
+            // The failure of a schedule lasts until the next run, and so shows the period. A rarer schedule would
+            // not run during the wait.
+            endsAfter = isFailedSchedule() && now - renewedAt < RETENTION
                     ? Math.min(Math.max(SCHEDULE_PATIENCE, RUNS_WITHOUT_FAILURE * (now - renewedAt)), RETENTION)
                     : PATIENCE;
             if ((now - firstSeenAt >= PATIENCE || state != State.NEW) && (state != State.OPEN || isWorse)) {
@@ -235,7 +236,7 @@ final class AlertQueue {
                                 && !isHeldBack(concern, status, now)
                                 && !mayBeDueToOutage(concern.finding, status, now))
                 .toList();
-        boolean waits = collect(unsent, now);
+        boolean waits = collectIfAllCanWait(unsent, now);
         due = waits || now - nextMessageAt < 0 ? List.of() : unsent;
         return due.stream()
                 .map(concern -> new Alert(concern.finding, concern.state == State.ENDED))
@@ -334,7 +335,7 @@ final class AlertQueue {
     }
 
     /** Returns whether all these alerts wait, and records the starts that do. Otherwise all are sent together. */
-    private boolean collect(List<Concern> unsent, long now) {
+    private boolean collectIfAllCanWait(List<Concern> unsent, long now) {
         Set<Runbook> openInChat = concernsById.values().stream()
                 .filter(concern -> concern.sent != Severity.INFO && concern.state != State.ENDED)
                 .map(concern -> concern.finding.runbook())
@@ -348,9 +349,13 @@ final class AlertQueue {
         return waits;
     }
 
-    /** The first warning of a kind does not wait, and neither does the last end. */
+    /**
+     * The first warning of a kind does not wait, and neither does the last end. Nor does a warning that each node may send, because a
+     * younger node would send it meanwhile.
+     */
     private boolean canWait(Concern concern, Set<Runbook> openInChat, long now) {
         return concern.finding.task() != null
+                && concern.finding.isSameOnAllNodes()
                 && concern.finding.severity() != Severity.CRITICAL
                 && concern.sent != Severity.CRITICAL
                 && openInChat.contains(concern.finding.runbook())

@@ -493,6 +493,16 @@ class AlertQueueTest {
     }
 
     @Test
+    void aWarningThatYoungerNodesMaySendTooDoesNotWaitForACommonMessage() {
+        Finding stalled = aboutMail(Runbook.TASKS_STALLED, Severity.WARNING);
+        Finding other =
+                finding(Runbook.TASKS_STALLED, Cause.GENERAL, null, Subject.ofTask("b", null), Severity.WARNING, "b");
+        during(60, stalled);
+
+        assertThat(during(60, stalled, other)).containsExactly("90 WARNING b");
+    }
+
+    @Test
     void aWarningThatLeavesTheStatusWhileItWaitsForACommonMessageIsStillSent() {
         during(60, FAILED);
         during(60, FAILED, failed("b", Severity.WARNING));
@@ -509,7 +519,7 @@ class AlertQueueTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"60, 300", "240, 705", "3600, 1800"})
+    @CsvSource({"60, 300", "240, 705", "900, 1800", "3600, 30"})
     void aFailedScheduleEndsAfterFiveMinutesAndAboutThreeRunsWithoutAFailure(int period, int wait) {
         Subject schedule = new Subject("sync", null, "", null);
         for (int run = 0; run < 5; run++) {

@@ -125,12 +125,12 @@ public final class LongRunDetector {
                 .distinct()
                 .collect(Collectors.groupingBy(LongRun::task))
                 .forEach((name, ofName) ->
-                        found.addAll(withoutOutliers(ofName, historyByName.getOrDefault(name, List.of()), now)));
+                        found.addAll(stillTooLong(ofName, historyByName.getOrDefault(name, List.of()), now)));
         longRuns = oldestOfEachTask(found);
     }
 
     /** Applies the higher thresholds of durable tasks to the runs of one name that exceed the {@link #threshold}. */
-    private List<LongRun> withoutOutliers(List<LongRun> runs, List<TaskRecord> history, Instant now) {
+    private List<LongRun> stillTooLong(List<LongRun> runs, List<TaskRecord> history, Instant now) {
         List<Duration> durations = durations(history);
         if (durations.isEmpty()) {
             return runs;
