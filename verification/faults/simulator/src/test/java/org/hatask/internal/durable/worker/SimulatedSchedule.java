@@ -116,7 +116,7 @@ public final class SimulatedSchedule {
     /** Such a run is due a minute after the loss, and the gap counts from then. */
     private boolean hasWaitedAfterSecondLoss() {
         Instant since = store.now().minus(LONGEST_GAP).minusSeconds(60);
-        return store.find(lastRunId).stream()
+        return store.find(List.of(lastRunId)).stream()
                 .flatMap(run -> run.attempts().stream())
                 .filter(attempt -> attempt.end() == TaskAttempt.End.LOST)
                 .skip(1)
